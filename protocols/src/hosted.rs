@@ -1,15 +1,16 @@
 //! What the protocols share whose nodes include a ZooKeeper ensemble or a Raft group.
 
+use std::ops::RangeInclusive;
+
 use sim_engine::{Duration, Node, NodeList, Recovery, Role, SetupError, SetupPart};
 
 use crate::kit::of_kind;
 use crate::kit::quorum::majority;
 use crate::zab::ZabConfig;
 
-/// Shorter times would fill a run with timers.
-const TIME_MIN: Duration = Duration::millis(10);
-/// Sums of longer times could overflow.
-const TIME_MAX: Duration = Duration::secs(86_400);
+/// The range of periods and timeouts. Shorter ones would fill a run with timers, and sums of longer
+/// ones could overflow.
+pub(crate) const PERIOD: RangeInclusive<Duration> = Duration::millis(10)..=Duration::secs(86_400);
 
 /// One of `parts` equal parts of a time.
 pub(crate) const fn share(time: Duration, parts: u64) -> Duration {
@@ -25,16 +26,6 @@ pub(crate) fn zookeeper(session_timeout: Duration) -> ZabConfig {
         max_session_timeout: Some(session_timeout),
         client_backoff: share(tick_time, 2),
         ..ZabConfig::default()
-    }
-}
-
-/// Checks the range of settings that are periods or timeouts.
-pub(crate) fn check_times(times: &[(&str, Duration)]) -> Result<(), String> {
-    match times.iter().find(|(_, time)| !(TIME_MIN..=TIME_MAX).contains(time)) {
-        Some((name, time)) => {
-            Err(format!("`{name}` must be between 10ms and 86400s; found {time}"))
-        }
-        None => Ok(()),
     }
 }
 

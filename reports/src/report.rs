@@ -194,7 +194,7 @@ impl Report {
 
 /// The message of a violation as a title: whole if it is short, or else without its details. `None`
 /// if two lines are not enough.
-fn main_clause(why: &str) -> Option<&str> {
+pub(crate) fn main_clause(why: &str) -> Option<&str> {
     const ONE_LINE: usize = 80;
     const TWO_LINES: usize = 150;
     let clause = why.split_once("; ").map_or(why, |(first, _)| first);

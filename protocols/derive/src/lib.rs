@@ -1,4 +1,5 @@
-//! Derives the traits of facts, messages and timers from one attribute line a variant.
+//! Derives the traits of facts, messages and timers from one attribute line a variant, and the
+//! defaults, checks and tables of settings from the attributes of their fields.
 //!
 //! Attribute values are expressions. They can use `self` and the fields of the variant, by name;
 //! the field of a variant such as `Vote(VoteReply)` is called `it`. Fields are references. An
@@ -11,6 +12,7 @@
 
 mod fact;
 mod message;
+mod setting;
 mod timer;
 mod variant;
 
@@ -76,11 +78,46 @@ pub fn derive_timer(input: TokenStream) -> TokenStream {
     expand(timer::derive, input, Exporter::Direct)
 }
 
+/// Derives `Default`, the range checks and the tables of a protocol for a struct of settings.
+///
+/// | `#[setting(...)]` on a field | meaning | default |
+/// |---|---|---|
+/// | `default = 20s` | an expression | that of the type |
+/// | `range = 1..=100`, `range = 2ms..` | the accepted values; `None` is always accepted | all |
+/// | `positive` | the value must be greater than 0 | |
+/// | `random("600ms", "1s")` | the values that random runs draw, as in scenario files | |
+/// | `fixed = "..."` | the reason why they draw none | |
+/// | `drawn_before = field` | its place in the draws, so that seeds keep their runs | in order |
+/// | `options = Inner::OPTIONS` | the options of a struct in this field | none |
+///
+/// In `default` and `range`, literals such as `150ms` and `20s` are durations.
+///
+/// `#[spelling("tickTime", Millis)]` on a field names an option of the real system and its
+/// `sim_engine::Unit`; it is repeatable. With a third argument `assumed`, an audit uses the default
+/// of the field if no file has the option; `assumed = "3000"` gives another value.
+///
+/// | `#[setting(...)]` on the struct | meaning |
+/// |---|---|
+/// | `group = "sentinel"` | the field that contains this struct, for the paths of its settings |
+/// | `errors_name_options` | an error names the first spelling of a field instead of the field |
+///
+/// The struct gets these items, which are visible in its crate:
+///
+/// | item | for | exists if |
+/// |---|---|---|
+/// | `check_ranges()` | `Protocol::check` | a field has `range` or `positive` |
+/// | `OPTIONS` | `Spellings::new` | a field has a spelling or `options` |
+/// | `SETTINGS` | `Protocol::SETTINGS` | a field has `random` or `fixed`; then all need one |
+#[proc_macro_derive(Settings, attributes(setting, spelling))]
+pub fn derive_settings(input: TokenStream) -> TokenStream {
+    expand(setting::derive, input, Exporter::Direct)
+}
+
 /// Defines a derive for a crate that re-exports it. Its attribute has the name of its module.
 macro_rules! reexported {
-    ($function:ident: $name:ident, $module:ident, $exporter:ident) => {
+    ($function:ident: $name:ident, $module:ident $(+ $other:ident)?, $exporter:ident) => {
         /// The derive of the same name without the prefix, for a crate that re-exports it.
-        #[proc_macro_derive($name, attributes($module))]
+        #[proc_macro_derive($name, attributes($module $(, $other)?))]
         pub fn $function(input: TokenStream) -> TokenStream {
             expand($module::derive, input, Exporter::$exporter)
         }
@@ -89,9 +126,11 @@ macro_rules! reexported {
 
 reexported!(kit_fact: KitFact, fact, Protocols);
 reexported!(kit_message: KitMessage, message, Protocols);
+reexported!(kit_settings: KitSettings, setting + spelling, Protocols);
 reexported!(kit_timer: KitTimer, timer, Protocols);
 reexported!(partitura_fact: PartituraFact, fact, Partitura);
 reexported!(partitura_message: PartituraMessage, message, Partitura);
+reexported!(partitura_settings: PartituraSettings, setting + spelling, Partitura);
 reexported!(partitura_timer: PartituraTimer, timer, Partitura);
 
 /// The crate from which the user has imported a derive.
@@ -102,7 +141,7 @@ enum Exporter {
     Partitura,
 }
 
-/// Generates the implementations for an enum. They refer to `__kit` and `__engine`.
+/// Generates the implementations for a type. They refer to `__kit` and `__engine`.
 type Derive = fn(&DeriveInput) -> syn::Result<proc_macro2::TokenStream>;
 
 /// Runs a derive, and binds the names that its code uses to dependencies of the user.

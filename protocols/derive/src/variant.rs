@@ -7,10 +7,10 @@ use syn::punctuated::Punctuated;
 use syn::{Attribute, Data, DeriveInput, Error, Field, Fields, Ident, LitStr, Token};
 
 /// One `name`, `name = value` or `name("a", "b")` of an attribute.
-struct Argument {
-    name: Ident,
-    value: Option<TokenStream>,
-    list: Vec<LitStr>,
+pub(crate) struct Argument {
+    pub(crate) name: Ident,
+    pub(crate) value: Option<TokenStream>,
+    pub(crate) list: Vec<LitStr>,
 }
 
 impl Parse for Argument {
@@ -32,7 +32,7 @@ impl Parse for Argument {
 }
 
 /// The tokens up to the next comma. Commas in parentheses and braces belong to the expression.
-fn expression(input: ParseStream<'_>) -> syn::Result<TokenStream> {
+pub(crate) fn expression(input: ParseStream<'_>) -> syn::Result<TokenStream> {
     let mut tokens = TokenStream::new();
     while !input.is_empty() && !input.peek(Token![,]) {
         tokens.extend([input.parse::<TokenTree>()?]);
@@ -40,12 +40,19 @@ fn expression(input: ParseStream<'_>) -> syn::Result<TokenStream> {
     if tokens.is_empty() { Err(input.error("expected a value")) } else { Ok(tokens) }
 }
 
-fn arguments(attributes: &[Attribute], of: &str) -> syn::Result<Vec<Argument>> {
+pub(crate) fn arguments(attributes: &[Attribute], of: &str) -> syn::Result<Vec<Argument>> {
     let mut all = Vec::new();
     for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident(of)) {
         all.extend(attribute.parse_args_with(Punctuated::<Argument, Token![,]>::parse_terminated)?);
     }
     Ok(all)
+}
+
+pub(crate) fn reject_unknown(arguments: &[Argument], known: &[&str]) -> syn::Result<()> {
+    let is_known = |argument: &Argument| known.iter().any(|name| argument.name == name);
+    let Some(other) = arguments.iter().find(|argument| !is_known(argument)) else { return Ok(()) };
+    let what = format!("unknown argument; accepted are `{}`", known.join("`, `"));
+    Err(Error::new_spanned(&other.name, what))
 }
 
 /// A variant.
@@ -70,11 +77,7 @@ pub(crate) fn variants<'a>(
         let defaults = arguments(&input.attrs, attribute)?;
         let mut arguments = arguments(&variant.attrs, attribute)?;
         arguments.extend(defaults);
-        if let Some(other) = arguments.iter().find(|it| !known.iter().any(|name| it.name == name)) {
-            let accepted = known.join("`, `");
-            let what = format!("unknown argument; accepted are `{accepted}`");
-            return Err(Error::new_spanned(&other.name, what));
-        }
+        reject_unknown(&arguments, known)?;
         Ok(Variant {
             name: &variant.ident,
             attributes: &variant.attrs,

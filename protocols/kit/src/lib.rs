@@ -1,5 +1,5 @@
 //! Parts that protocols share. `partitura::kit` and `protocols::kit` contain them, together with
-//! the derives `Fact`, `Message` and `Timer`.
+//! the derives `Fact`, `Message`, `Settings` and `Timer`.
 //!
 //! - [`Service`] is what a protocol implements for its servers. [`ServiceNode`] adds the clients
 //!   and is the node type of the protocol.
@@ -32,6 +32,7 @@ mod round;
 mod router;
 mod script;
 mod service;
+mod settings;
 mod setup;
 mod store;
 pub mod time_bounds;
@@ -65,6 +66,10 @@ pub use service::{Cx, EventOf, Out, Service, ServiceNode};
 pub use setup::{check_clients, of_kind, only_node};
 pub use store::{Machine, REFUSALS, Record, Sessions, StateDigest, Store};
 pub use waits::{lack_of_voters, wait_for_connection, wait_for_reply, wait_to_retry};
+
+// For the code of the derive `Settings`.
+#[doc(hidden)]
+pub use settings::{Quantity, check_positive, check_range, joined_options};
 
 // Derived code names the engine through this crate, so its user needs no dependency on it.
 #[doc(hidden)]

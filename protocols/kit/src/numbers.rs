@@ -4,6 +4,8 @@ use std::hash::Hash;
 
 use sim_engine::{DigestHasher, Duration, Node, StepContext};
 
+use super::settings::{check_positive, check_range};
+
 /// Returns a uniformly distributed hash.
 pub fn uniform_hash(value: impl Hash) -> u64 {
     let mut hasher = DigestHasher::default();
@@ -33,16 +35,10 @@ pub fn sample<N: Node, T>(cx: &mut StepContext<'_, N>, mut items: Vec<T>, n: usi
 
 /// Checks that a setting is between 1 and `max`.
 pub fn check_count(name: &str, value: u16, max: u16) -> Result<(), String> {
-    if (1..=max).contains(&value) {
-        return Ok(());
-    }
-    Err(format!("`{name}` must be between 1 and {max}; found {value}"))
+    check_range(name, Some(value), &(1..=max))
 }
 
 /// Checks that a setting is absent or greater than 0.
 pub fn check_interval(name: &str, value: impl Into<Option<Duration>>) -> Result<(), String> {
-    if value.into() == Some(Duration::ZERO) {
-        return Err(format!("`{name}` must be greater than 0"));
-    }
-    Ok(())
+    check_positive(name, value.into())
 }

@@ -4,6 +4,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::Duration;
 
+use crate::kit::Settings;
+
 /// The number of phases. Set by the protocol, not by a scenario.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Phases {
@@ -58,97 +60,76 @@ pub enum LockPhase {
 }
 
 /// The settings of a system.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 #[schemars(rename = "CommitConfig")]
 pub struct Config {
     /// Two or three phases.
     #[serde(skip)]
+    #[setting(default = Phases::Two)]
     pub phases: Phases,
     /// The decision presumed without a record; two phases only. Default: `nothing`.
+    #[setting(default = Presumption::Nothing)]
     pub presumption: Presumption,
     /// Participants in doubt also send inquiries to each other; two phases only.
+    #[setting(default = true)]
     pub cooperative: bool,
     /// The last participant does not vote: it decides once all others have voted yes; two phases
     /// only.
+    #[setting(default = false)]
     pub last_agent: bool,
     /// The termination protocol; three phases only. Default: `skeen`.
+    #[setting(default = Variant::Skeen)]
     pub variant: Variant,
     /// When participants take their locks; three phases only. Default: with the pre-commit in the
     /// popular variant, before the vote in the others.
     pub lock_phase: Option<LockPhase>,
     /// Number of pre-committed participants required to commit; a majority if 0.
+    #[setting(default = 0)]
     pub commit_quorum: u16,
     /// Number of pre-aborted participants required to abort; if 0, the smallest number that
     /// intersects every commit quorum.
+    #[setting(default = 0)]
     pub abort_quorum: u16,
     /// Reads run as transactions instead of one request to a participant that stores the key.
+    #[setting(default = false)]
     pub reads_are_transactions: bool,
     /// How long a coordinator waits for votes, or for acknowledgements of a pre-commit.
+    #[setting(default = 100ms, positive)]
     pub vote_timeout: Duration,
     /// How long a participant in doubt waits before its first inquiry, and between two inquiries.
     /// By default 100 ms with two phases and 200 ms with three: there it takes over, which must
     /// not happen while the coordinator still collects votes.
+    #[setting(positive)]
     pub doubt_timeout: Option<Duration>,
     /// Additional wait of each participant compared to the previous one, so that only one takes
     /// over. Must be longer than a round of inquiries; three phases only.
+    #[setting(default = 60ms, positive)]
     pub rank_step: Duration,
     /// How long a node waits for the replies to its inquiries.
+    #[setting(default = 50ms, positive)]
     pub collect_timeout: Duration,
     /// Time in doubt after which a participant reports `doubt-exceeded`.
+    #[setting(default = 1s, positive)]
     pub doubt_max: Duration,
     /// How long a coordinator waits for acknowledgements before it sends the decision again.
+    #[setting(default = 100ms, positive)]
     pub resend: Duration,
     /// How long a transaction waits for a lock before its participant votes no.
+    #[setting(default = 80ms, positive)]
     pub lock_timeout: Duration,
     /// How long a client waits before it repeats its request.
+    #[setting(default = 500ms, positive)]
     pub client_retry: Duration,
     /// How long a client waits before it gives up.
+    #[setting(default = 2s, positive)]
     pub client_give_up: Duration,
-}
-
-impl Default for Config {
-    fn default() -> Self {
-        Self {
-            phases: Phases::Two,
-            presumption: Presumption::Nothing,
-            cooperative: true,
-            last_agent: false,
-            variant: Variant::Skeen,
-            lock_phase: None,
-            commit_quorum: 0,
-            abort_quorum: 0,
-            reads_are_transactions: false,
-            vote_timeout: Duration::millis(100),
-            doubt_timeout: None,
-            rank_step: Duration::millis(60),
-            collect_timeout: Duration::millis(50),
-            doubt_max: Duration::secs(1),
-            resend: Duration::millis(100),
-            lock_timeout: Duration::millis(80),
-            client_retry: Duration::millis(500),
-            client_give_up: Duration::secs(2),
-        }
-    }
 }
 
 impl Config {
     /// Checks the settings.
     pub(super) fn check(&self) -> Result<(), String> {
-        let lengths = [
-            ("vote_timeout", self.vote_timeout),
-            ("doubt_timeout", self.doubt_timeout()),
-            ("rank_step", self.rank_step),
-            ("collect_timeout", self.collect_timeout),
-            ("doubt_max", self.doubt_max),
-            ("resend", self.resend),
-            ("lock_timeout", self.lock_timeout),
-            ("client_retry", self.client_retry),
-            ("client_give_up", self.client_give_up),
-        ];
-        if let Some((name, _)) = lengths.iter().find(|(_, length)| *length == Duration::ZERO) {
-            return Err(format!("`{name}` must be greater than 0"));
-        }
+        self.check_ranges()?;
         let usual = Self::default();
         let foreign = match self.phases {
             Phases::Two if self.variant != usual.variant => Some(("variant", "three")),

@@ -6,28 +6,27 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::Duration;
 
+use crate::kit::Settings;
+
 /// The settings of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 pub struct ChordConfig {
     /// m: identifiers and keys have this number of bits.
+    #[setting(default = 32, range = 1..=62, random("6", "32"))]
     pub bits: u16,
     /// Whether lookups use finger tables. Otherwise they go from successor to successor.
+    #[setting(default = true, random("true", "false"))]
     pub fingers: bool,
     /// r: the length of the successor list.
+    #[setting(default = 3, range = 1..=64, random("1", "2", "8"))]
     pub successors: u16,
     /// Time between two rounds in which a node checks its successor and refreshes a finger.
+    #[setting(default = 100ms, positive, random("50ms", "300ms"))]
     pub stabilize_interval: Duration,
     /// Time until a silent neighbor counts as failed, and until a lookup is repeated.
+    #[setting(default = 150ms, positive, random("40ms", "1s"))]
     pub timeout: Duration,
-}
-
-impl Default for ChordConfig {
-    fn default() -> Self {
-        let stabilize_interval = Duration::millis(100);
-        let timeout = Duration::millis(150);
-        Self { bits: 32, fingers: true, successors: 3, stabilize_interval, timeout }
-    }
 }
 
 impl ChordConfig {

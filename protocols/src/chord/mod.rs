@@ -26,7 +26,6 @@ use sim_engine::{
 };
 
 use crate::kit::time_bounds::Delays;
-use crate::kit::{check_count, check_interval};
 
 /// The protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,13 +46,7 @@ impl Protocol for Chord {
     const MESSAGES: &'static [&'static str] = Message::KINDS;
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] = &["server", "joining"];
-    const SETTINGS: &'static [Setting] = &[
-        Setting::one_of("bits", &["6", "32"]),
-        Setting::one_of("fingers", &["true", "false"]),
-        Setting::one_of("successors", &["1", "2", "8"]),
-        Setting::one_of("stabilize_interval", &["50ms", "300ms"]),
-        Setting::one_of("timeout", &["40ms", "1s"]),
-    ];
+    const SETTINGS: &'static [Setting] = ChordConfig::SETTINGS;
     const SURVIVES: &'static [&'static str] = crate::kit::DISKLESS_FAULTS;
     const COMMANDS: &'static [&'static str] = &[r#"{"lookup": {}}"#];
 
@@ -62,10 +55,7 @@ impl Protocol for Chord {
     }
 
     fn check(config: &ChordConfig) -> Result<(), String> {
-        check_count("bits", config.bits, 62)?;
-        check_count("successors", config.successors, 64)?;
-        check_interval("stabilize_interval", config.stabilize_interval)?;
-        check_interval("timeout", config.timeout)
+        config.check_ranges()
     }
 
     fn check_together(

@@ -3,55 +3,53 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
-use sim_engine::Unit::{Custom, Number, Word};
-use sim_engine::{Duration, Setting, Span, Spelling, Spellings};
+use sim_engine::{Duration, Span, Spellings};
 
 use crate::gossip::{AntiEntropy, GossipConfig};
-use crate::hosted::{check_times, share};
-use crate::kit::check_count;
+use crate::hosted::{PERIOD, share};
+use crate::kit::Settings;
 use crate::raft::{RaftConfig, Reads};
 use crate::registry::Consistency;
 
 /// The settings of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct ConsulConfig {
     /// The mode of lookups, unless a client has its own.
+    #[setting(default = Consistency::Default, random("stale", "default", "consistent"))]
     pub consistency: Consistency,
     /// A follower campaigns after one to two times this without a leader. A leader resigns after
     /// half of it without a majority.
+    #[setting(default = 5s, range = PERIOD, random("200ms", "500ms"))]
+    #[spelling("performance.raft_multiplier", Custom(multiplier))]
+    #[spelling("raft_multiplier", Custom(multiplier))]
     pub election_timeout: Duration,
     /// The time between two probes of an agent.
+    #[setting(default = 1s, range = PERIOD, random("60ms", "150ms"))]
+    #[spelling("gossip_lan.probe_interval", Word)]
     pub probe_interval: Duration,
     /// The time until a probe is repeated through other agents.
+    #[setting(default = 500ms, range = PERIOD, random("15ms", "50ms"))]
+    #[spelling("gossip_lan.probe_timeout", Word)]
     pub probe_timeout: Duration,
     /// A suspected node is dead after this many probe intervals, times log10 of more than 10 nodes.
+    #[setting(default = 4, range = 1..=10, random("1", "6"))]
+    #[spelling("gossip_lan.suspicion_mult", Number)]
     pub suspicion_mult: u16,
     /// The time for which an agent tries a call.
+    #[setting(default = 7s, range = PERIOD, random("100ms", "700ms"))]
+    #[spelling("performance.rpc_hold_timeout", Word)]
     pub hold_timeout: Duration,
     /// The time until it tries the next server.
+    #[setting(default = 1s, range = PERIOD, random("60ms", "200ms"))]
     pub retry_interval: Duration,
     /// The agent of an instance writes its service again after one to two times this.
+    #[setting(default = 60s, range = PERIOD, random("300ms", "6s"))]
     pub sync_interval: Duration,
     /// The same after a failure.
+    #[setting(default = 15s, range = PERIOD, random("50ms", "1500ms"))]
     pub sync_retry: Duration,
-}
-
-impl Default for ConsulConfig {
-    fn default() -> Self {
-        Self {
-            consistency: Consistency::Default,
-            election_timeout: Duration::secs(5),
-            probe_interval: Duration::secs(1),
-            probe_timeout: Duration::millis(500),
-            suspicion_mult: 4,
-            hold_timeout: Duration::secs(7),
-            retry_interval: Duration::secs(1),
-            sync_interval: Duration::secs(60),
-            sync_retry: Duration::secs(15),
-        }
-    }
 }
 
 impl ConsulConfig {
@@ -98,33 +96,18 @@ impl ConsulConfig {
     }
 
     pub(super) fn check(&self) -> Result<(), String> {
-        check_times(&[
-            ("election_timeout", self.election_timeout),
-            ("probe_interval", self.probe_interval),
-            ("probe_timeout", self.probe_timeout),
-            ("hold_timeout", self.hold_timeout),
-            ("retry_interval", self.retry_interval),
-            ("sync_interval", self.sync_interval),
-            ("sync_retry", self.sync_retry),
-        ])?;
+        self.check_ranges()?;
         if self.probe_timeout >= self.probe_interval {
             let interval = self.probe_interval;
             return Err(format!("`probe_timeout` must be less than `probe_interval`, {interval}"));
         }
-        check_count("suspicion_mult", self.suspicion_mult, 10)
+        Ok(())
     }
 }
 
 pub(super) const SPELLINGS: Spellings = Spellings::new(
     "Consul",
-    &[
-        Spelling::new("performance.raft_multiplier", "election_timeout", Custom(multiplier)),
-        Spelling::new("raft_multiplier", "election_timeout", Custom(multiplier)),
-        Spelling::new("performance.rpc_hold_timeout", "hold_timeout", Word),
-        Spelling::new("gossip_lan.probe_interval", "probe_interval", Word),
-        Spelling::new("gossip_lan.probe_timeout", "probe_timeout", Word),
-        Spelling::new("gossip_lan.suspicion_mult", "suspicion_mult", Number),
-    ],
+    ConsulConfig::OPTIONS,
     &["discovery_max_stale", "dns_config.max_stale", "gossip_lan.gossip_interval"],
 );
 
@@ -133,15 +116,3 @@ fn multiplier(text: &str) -> Result<Vec<(&'static str, Value)>, &'static str> {
     let seconds = text.parse::<u8>().ok().filter(|number| (1..=10).contains(number));
     Ok(vec![("election_timeout", format!("{}s", seconds.ok_or("a number from 1 to 10")?).into())])
 }
-
-pub(super) const SETTINGS: &[Setting] = &[
-    Setting::one_of("consistency", &["stale", "default", "consistent"]),
-    Setting::one_of("election_timeout", &["200ms", "500ms"]),
-    Setting::one_of("probe_interval", &["60ms", "150ms"]),
-    Setting::one_of("probe_timeout", &["15ms", "50ms"]),
-    Setting::one_of("suspicion_mult", &["1", "6"]),
-    Setting::one_of("hold_timeout", &["100ms", "700ms"]),
-    Setting::one_of("retry_interval", &["60ms", "200ms"]),
-    Setting::one_of("sync_interval", &["300ms", "6s"]),
-    Setting::one_of("sync_retry", &["50ms", "1500ms"]),
-];

@@ -74,7 +74,7 @@ impl Protocol for Consul {
     const ROLES: &'static [&'static str] =
         &["follower", "pre-candidate", "candidate", "leader", "instance", "client"];
     const SPELLINGS: Spellings = config::SPELLINGS;
-    const SETTINGS: &'static [Setting] = config::SETTINGS;
+    const SETTINGS: &'static [Setting] = ConsulConfig::SETTINGS;
     const INCIDENTS: &'static [&'static str] = registry::INCIDENTS;
 
     fn invariants() -> Vec<Box<dyn Invariant<ConsulNode>>> {

@@ -4,36 +4,48 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::{Duration, NodeId, NodeList, SetupError, SetupPart};
 
-use crate::kit::{ClientTimes, Role, servers};
+use crate::kit::{ClientTimes, Role, Settings, servers};
 
 /// The settings of a run. The defaults are the usual (N, R, W) = (3, 2, 2) of the paper.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 pub struct DynamoConfig {
     /// N: the number of homes of each key, which are the first servers.
+    #[setting(default = 3, random("2", "3", "5"))]
     pub replicas: u64,
     /// W: the number of servers that must acknowledge a put.
+    #[setting(default = 2, random("1", "2", "3"))]
     pub write_quorum: u64,
     /// R: the number of servers that must reply to a get.
+    #[setting(default = 2, random("1", "2", "3"))]
     pub read_quorum: u64,
     /// When a version replaces another one. Default: `dotted`.
+    #[setting(fixed = "changes what the store guarantees")]
     pub versions: Versions,
     /// Whether other servers stand in for homes that do not reply: a sloppy quorum.
+    #[setting(default = true, random("true", "false"))]
     pub sloppy_quorum: bool,
     /// Time until another server stands in for a home that has not replied.
+    #[setting(default = 30ms, positive, random("10ms", "200ms"))]
     pub stand_in_after: Duration,
     /// Time between two attempts to deliver hints to their homes.
+    #[setting(default = 50ms, positive, random("10ms", "300ms"))]
     pub handoff_interval: Duration,
     /// Whether a get updates servers that replied with older versions.
+    #[setting(default = true, random("true", "false"))]
     pub read_repair: bool,
     /// Shortest time between two comparisons with another home; the longest is twice as long. Homes
     /// also remove old tombstones then. Never if absent.
+    #[setting(positive, random("50ms", "500ms"))]
     pub anti_entropy_interval: Option<Duration>,
     /// Time until a tombstone is removed. All homes must learn about a deletion before.
+    #[setting(default = 3600s, fixed = "deletions return if it is too short")]
     pub tombstone_grace: Duration,
     /// Time until a client repeats its request at another server.
+    #[setting(default = ClientTimes::default().client_retry, random("20ms", "300ms"))]
     pub client_retry: Duration,
     /// Time until a client gives up; the outcome of its operation is then unknown.
+    #[setting(default = ClientTimes::default().client_give_up, random("400ms", "5s"))]
     pub client_give_up: Duration,
 }
 
@@ -51,26 +63,6 @@ pub enum Versions {
     VectorClocks,
     /// The version with the highest timestamp replaces all others.
     LastWriterWins,
-}
-
-impl Default for DynamoConfig {
-    fn default() -> Self {
-        let times = ClientTimes::default();
-        Self {
-            replicas: 3,
-            write_quorum: 2,
-            read_quorum: 2,
-            versions: Versions::default(),
-            sloppy_quorum: true,
-            stand_in_after: Duration::millis(30),
-            handoff_interval: Duration::millis(50),
-            read_repair: true,
-            anti_entropy_interval: None,
-            tombstone_grace: Duration::secs(3_600),
-            client_retry: times.client_retry,
-            client_give_up: times.client_give_up,
-        }
-    }
 }
 
 impl DynamoConfig {
@@ -92,15 +84,7 @@ impl DynamoConfig {
                 ));
             }
         }
-        let interval = self.anti_entropy_interval.unwrap_or(self.handoff_interval);
-        let intervals = [
-            ("stand_in_after", self.stand_in_after),
-            ("handoff_interval", self.handoff_interval),
-            ("anti_entropy_interval", interval),
-        ];
-        if let Some((name, _)) = intervals.iter().find(|(_, time)| *time == Duration::ZERO) {
-            return Err(format!("`{name}` must be greater than 0"));
-        }
+        self.check_ranges()?;
         self.client_times().check()
     }
 

@@ -84,20 +84,7 @@ impl Protocol for Dynamo {
     const MESSAGES: &'static [&'static str] = Message::KINDS;
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] = &["server", "client"];
-    const SETTINGS: &'static [Setting] = &[
-        Setting::one_of("replicas", &["2", "3", "5"]),
-        Setting::one_of("write_quorum", &["1", "2", "3"]),
-        Setting::one_of("read_quorum", &["1", "2", "3"]),
-        Setting::fixed("versions", "changes what the store guarantees"),
-        Setting::one_of("sloppy_quorum", &["true", "false"]),
-        Setting::one_of("stand_in_after", &["10ms", "200ms"]),
-        Setting::one_of("handoff_interval", &["10ms", "300ms"]),
-        Setting::one_of("read_repair", &["true", "false"]),
-        Setting::one_of("anti_entropy_interval", &["50ms", "500ms"]),
-        Setting::fixed("tombstone_grace", "deletions return if it is too short"),
-        Setting::one_of("client_retry", &["20ms", "300ms"]),
-        Setting::one_of("client_give_up", &["400ms", "5s"]),
-    ];
+    const SETTINGS: &'static [Setting] = DynamoConfig::SETTINGS;
     const COMMANDS: &'static [&'static str] = &[r#"{"delete": {"key": "x"}}"#];
 
     fn invariants() -> Vec<Box<dyn Invariant<DynamoNode>>> {

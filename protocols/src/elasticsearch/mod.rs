@@ -37,7 +37,6 @@ mod routing;
 mod search;
 mod server;
 mod shard;
-mod spellings;
 mod state;
 mod view;
 mod waits;
@@ -88,7 +87,7 @@ impl Protocol for Elasticsearch {
         "node",
         "client",
     ];
-    const SETTINGS: &'static [Setting] = spellings::SETTINGS;
+    const SETTINGS: &'static [Setting] = ElasticsearchConfig::SETTINGS;
     const COMMANDS: &'static [&'static str] = &[
         r#"{"allocate_stale_primary": {"shard": 0}}"#,
         r#"{"allocate_empty_primary": {"shard": 0}}"#,
@@ -96,7 +95,7 @@ impl Protocol for Elasticsearch {
         r#"{"clear_voting_config_exclusions": {}}"#,
         r#"{"retry_failed": {}}"#,
     ];
-    const SPELLINGS: Spellings = spellings::SPELLINGS;
+    const SPELLINGS: Spellings = config::SPELLINGS;
 
     fn invariants() -> Vec<Box<dyn Invariant<Node>>> {
         invariants::all()

@@ -1,69 +1,85 @@
-//! The settings, with the defaults of Netflix Eureka 2.0.
+//! The settings, with the defaults of Netflix Eureka 2.0. Random values are about a hundredth of
+//! the real times, because random faults last seconds.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_engine::Duration;
+use serde_json::Value;
+use sim_engine::{Duration, Spellings};
 
-use crate::hosted::check_times;
-use crate::kit::check_count;
+use crate::hosted::PERIOD;
+use crate::kit::{Settings, check_range};
 
 /// The settings of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct EurekaConfig {
     /// The time between two heartbeats of an instance.
+    #[setting(default = 30s, range = PERIOD, random("150ms", "300ms"))]
+    #[spelling("lease.renewalInterval", Seconds)]
+    #[spelling("instance.lease-renewal-interval-in-seconds", Seconds)]
     pub renewal_interval: Duration,
     /// The length of a lease after a registration. After a heartbeat it lasts twice as long.
+    #[setting(default = 90s, range = PERIOD, random("400ms", "900ms"))]
+    #[spelling("lease.duration", Seconds)]
+    #[spelling("instance.lease-expiration-duration-in-seconds", Seconds)]
     pub lease_duration: Duration,
     /// The time between two fetches of a client.
+    #[setting(default = 30s, range = PERIOD, random("100ms", "600ms"))]
+    #[spelling("client.refresh.interval", Seconds)]
+    #[spelling("client.registry-fetch-interval-seconds", Seconds)]
     pub fetch_interval: Duration,
     /// The time after which a call without an answer has failed.
+    #[setting(default = 5s, range = PERIOD, random("50ms", "120ms"))]
+    #[spelling("eurekaServer.connectTimeout", Seconds)]
     pub request_timeout: Duration,
     /// Whether a server stops evicting while too few heartbeats arrive.
+    #[setting(default = true, random("true", "false"))]
+    #[spelling("enableSelfPreservation", YesNo)]
+    #[spelling("server.enable-self-preservation", YesNo)]
     pub self_preservation: bool,
     /// Too few: at most this percentage of the expected ones. One eviction keeps it of all leases.
+    #[setting(default = 85, range = 1..=99, random("49", "85"))]
+    #[spelling("renewalPercentThreshold", Custom(percent))]
+    #[spelling("server.renewal-percent-threshold", Custom(percent))]
     pub renewal_percent: u16,
     /// The time between two heartbeats that a server expects.
+    #[setting(default = 30s, range = PERIOD, random("300ms", "600ms"))]
+    #[spelling("expectedClientRenewalIntervalSeconds", Seconds)]
     pub expected_renewal_interval: Duration,
     /// The period in which a server counts heartbeats. In Eureka it is always a minute.
+    #[setting(default = 60s, range = PERIOD, random("600ms", "1200ms"))]
     pub renewal_window: Duration,
     /// The time between two counts of the instances from which a server expects heartbeats.
+    #[setting(default = 900s, range = PERIOD, random("1s", "9s"))]
+    #[spelling("renewalThresholdUpdateIntervalMs", Millis)]
     pub recount_interval: Duration,
     /// The time between two searches for expired leases.
+    #[setting(default = 60s, range = PERIOD, random("50ms", "600ms"))]
+    #[spelling("evictionIntervalTimerInMs", Millis)]
+    #[spelling("server.eviction-interval-timer-in-ms", Millis)]
     pub eviction_interval: Duration,
     /// The time between two refreshes of the cache from which a server answers fetches.
+    #[setting(default = 30s, range = PERIOD, random("10ms", "300ms"))]
+    #[spelling("responseCacheUpdateIntervalMs", Millis)]
+    #[spelling("server.response-cache-update-interval-ms", Millis)]
     pub cache_interval: Duration,
     /// The time for which a server collects changes before it forwards them.
+    #[setting(default = 500ms, range = PERIOD, random("10ms", "60ms"))]
     pub batch_delay: Duration,
     /// How often a starting server tries to copy the registry of a peer.
+    #[setting(default = 5, range = ..=1_000, random("0", "5"))]
+    #[spelling("numberRegistrySyncRetries", Number)]
     pub sync_retries: u16,
     /// The time between two of these attempts.
+    #[setting(default = 30s, range = PERIOD, random("50ms", "300ms"))]
+    #[spelling("registrySyncRetryWaitMs", Millis)]
     pub sync_retry_wait: Duration,
     /// The time for which a server that has copied nothing refuses fetches.
+    #[setting(default = 300s, random("0s", "3s"))]
+    #[spelling("waitTimeInMsWhenSyncEmpty", Millis)]
+    #[spelling("server.wait-time-in-ms-when-sync-empty", Millis)]
     pub wait_when_empty: Duration,
-}
-
-impl Default for EurekaConfig {
-    fn default() -> Self {
-        Self {
-            renewal_interval: Duration::secs(30),
-            lease_duration: Duration::secs(90),
-            fetch_interval: Duration::secs(30),
-            request_timeout: Duration::secs(5),
-            self_preservation: true,
-            renewal_percent: 85,
-            expected_renewal_interval: Duration::secs(30),
-            renewal_window: Duration::secs(60),
-            recount_interval: Duration::secs(900),
-            eviction_interval: Duration::secs(60),
-            cache_interval: Duration::secs(30),
-            batch_delay: Duration::millis(500),
-            sync_retries: 5,
-            sync_retry_wait: Duration::secs(30),
-            wait_when_empty: Duration::secs(300),
-        }
-    }
 }
 
 impl EurekaConfig {
@@ -81,21 +97,9 @@ impl EurekaConfig {
     }
 
     pub(super) fn check(&self) -> Result<(), String> {
-        check_times(&[
-            ("renewal_interval", self.renewal_interval),
-            ("lease_duration", self.lease_duration),
-            ("fetch_interval", self.fetch_interval),
-            ("request_timeout", self.request_timeout),
-            ("expected_renewal_interval", self.expected_renewal_interval),
-            ("renewal_window", self.renewal_window),
-            ("recount_interval", self.recount_interval),
-            ("eviction_interval", self.eviction_interval),
-            ("cache_interval", self.cache_interval),
-            ("batch_delay", self.batch_delay),
-            ("sync_retry_wait", self.sync_retry_wait),
-        ])?;
+        self.check_ranges()?;
         if self.wait_when_empty != Duration::ZERO {
-            check_times(&[("wait_when_empty", self.wait_when_empty)])?;
+            check_range("wait_when_empty", Some(self.wait_when_empty), &PERIOD)?;
         }
         if self.lease_duration <= self.renewal_interval {
             let interval = self.renewal_interval;
@@ -103,9 +107,21 @@ impl EurekaConfig {
                 "`lease_duration` must be longer than `renewal_interval`, {interval}"
             ));
         }
-        if self.sync_retries > 1_000 {
-            return Err("`sync_retries` must be at most 1000".to_owned());
-        }
-        check_count("renewal_percent", self.renewal_percent, 99)
+        Ok(())
     }
+}
+
+/// The properties of Netflix Eureka and of Spring Cloud.
+pub(super) const SPELLINGS: Spellings = Spellings::new(
+    "Eureka",
+    EurekaConfig::OPTIONS,
+    &["disableDelta", "retentionTimeInMSInDeltaQueue", "shouldUseReadOnlyResponseCache"],
+);
+
+/// Reads `0.85` as 85.
+fn percent(text: &str) -> Result<Vec<(&'static str, Value)>, &'static str> {
+    let digits = text.strip_prefix("0.").filter(|digits| (1..=2).contains(&digits.len()));
+    let percent = digits.and_then(|digits| format!("{digits:0<2}").parse::<u16>().ok());
+    let percent = percent.ok_or("a share with at most two decimals, such as 0.85")?;
+    Ok(vec![("renewal_percent", percent.into())])
 }

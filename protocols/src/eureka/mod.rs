@@ -30,7 +30,6 @@ mod message;
 mod mutants;
 mod requests;
 mod server;
-mod spellings;
 
 pub use config::EurekaConfig;
 
@@ -74,8 +73,8 @@ impl Protocol for Eureka {
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] =
         &["starting", "serving", "self-preservation", "instance", "client"];
-    const SPELLINGS: Spellings = spellings::SPELLINGS;
-    const SETTINGS: &'static [Setting] = spellings::SETTINGS;
+    const SPELLINGS: Spellings = config::SPELLINGS;
+    const SETTINGS: &'static [Setting] = EurekaConfig::SETTINGS;
     const INCIDENTS: &'static [&'static str] = registry::INCIDENTS;
     const SURVIVES: &'static [&'static str] = &without::<17>(
         sim_engine::SURVIVED,

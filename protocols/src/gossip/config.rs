@@ -6,32 +6,42 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::Duration;
 
-use crate::kit::{check_count, check_interval};
+use crate::kit::Settings;
 
 /// The settings of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 pub struct GossipConfig {
     /// The length of a round, which is also the protocol period of SWIM.
+    #[setting(default = 100ms, positive, random("50ms", "200ms"))]
     pub round: Duration,
     /// The number of random peers that a node contacts in a round.
+    #[setting(default = 1, range = 1..=100, random("1", "3"))]
     pub fanout: u16,
     /// How nodes compare all their updates. Default: `push-pull`.
+    #[setting(default = AntiEntropy::PushPull, random("off", "push", "pull", "push-pull"))]
     pub anti_entropy: AntiEntropy,
     /// Anti-entropy runs once in this number of rounds.
+    #[setting(default = 1, range = 1..=1_000, random("1", "3"))]
     pub anti_entropy_every: u16,
     /// k: a node pushes each new update as a rumor, and stops with probability 1/k when a peer has
     /// it already. No rumors if absent.
+    #[setting(range = 1..=1_000, random("1", "4"))]
     pub rumor_stop: Option<u16>,
     /// Whether nodes detect failures with SWIM.
+    #[setting(default = false, random("true", "false"))]
     pub swim: bool,
     /// Time until a ping without a reply is repeated through other members.
+    #[setting(default = 30ms, positive, random("5ms", "45ms"))]
     pub ping_timeout: Duration,
     /// The number of members through which a ping without a reply is repeated.
+    #[setting(default = 3, random("0", "1", "5"))]
     pub indirect_probes: u16,
     /// The rounds until a suspected member is declared dead.
+    #[setting(default = 5, range = 1..=1_000, random("1", "10"))]
     pub suspicion_rounds: u16,
     /// λ: a node attaches a change of membership to λ log2 n messages.
+    #[setting(default = 3, range = 1..=100, random("1", "5"))]
     pub retransmit_factor: u16,
 }
 
@@ -50,35 +60,13 @@ pub enum AntiEntropy {
     PushPull,
 }
 
-impl Default for GossipConfig {
-    fn default() -> Self {
-        Self {
-            round: Duration::millis(100),
-            fanout: 1,
-            anti_entropy: AntiEntropy::PushPull,
-            anti_entropy_every: 1,
-            rumor_stop: None,
-            swim: false,
-            ping_timeout: Duration::millis(30),
-            indirect_probes: 3,
-            suspicion_rounds: 5,
-            retransmit_factor: 3,
-        }
-    }
-}
-
 impl GossipConfig {
     pub(super) fn check(&self) -> Result<(), String> {
-        check_interval("round", self.round)?;
-        check_interval("ping_timeout", self.ping_timeout)?;
+        self.check_ranges()?;
         if self.swim && self.ping_timeout >= self.round {
             return Err(format!("`ping_timeout` must be less than `round` ({})", self.round));
         }
-        check_count("fanout", self.fanout, 100)?;
-        check_count("anti_entropy_every", self.anti_entropy_every, 1_000)?;
-        check_count("rumor_stop", self.rumor_stop.unwrap_or(1), 1_000)?;
-        check_count("suspicion_rounds", self.suspicion_rounds, 1_000)?;
-        check_count("retransmit_factor", self.retransmit_factor, 100)
+        Ok(())
     }
 
     pub(super) fn subtitle(&self) -> Vec<String> {

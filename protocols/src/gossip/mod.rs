@@ -50,18 +50,7 @@ impl Protocol for Gossip {
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] =
         &["server", "suspecting", "uninformed", "spreading", "informed"];
-    const SETTINGS: &'static [Setting] = &[
-        Setting::one_of("round", &["50ms", "200ms"]),
-        Setting::one_of("fanout", &["1", "3"]),
-        Setting::one_of("anti_entropy", &["off", "push", "pull", "push-pull"]),
-        Setting::one_of("anti_entropy_every", &["1", "3"]),
-        Setting::one_of("rumor_stop", &["1", "4"]),
-        Setting::one_of("swim", &["true", "false"]),
-        Setting::one_of("ping_timeout", &["5ms", "45ms"]),
-        Setting::one_of("indirect_probes", &["0", "1", "5"]),
-        Setting::one_of("suspicion_rounds", &["1", "10"]),
-        Setting::one_of("retransmit_factor", &["1", "5"]),
-    ];
+    const SETTINGS: &'static [Setting] = GossipConfig::SETTINGS;
     const SURVIVES: &'static [&'static str] = crate::kit::DISKLESS_FAULTS;
     const COMMANDS: &'static [&'static str] = &[r#"{"update": {}}"#];
 

@@ -2,10 +2,10 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_engine::{Duration, Key};
+use sim_engine::{Duration, Key, Spellings};
 
-use crate::hosted::{self, check_times};
-use crate::kit::ClientTimes;
+use crate::hosted::{self, PERIOD};
+use crate::kit::{ClientTimes, Settings};
 use crate::zab::ZabConfig;
 
 const SPLIT_KEYS_MAX: usize = 31;
@@ -15,60 +15,63 @@ const LEASE_RECOVERY_MAX: Duration = Duration::secs(64);
 const BACKOFF: [u64; 12] = [1, 2, 3, 5, 10, 20, 40, 100, 100, 100, 100, 200];
 
 /// The settings of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct HbaseConfig {
     /// The first rows of the regions R2, R3 and so on, in ascending order. R1 has the rows before.
+    #[setting(random("[]", r#"["y"]"#, r#"["b", "y", "z"]"#))]
     pub split_keys: Vec<Key>,
     /// The time without contact until ZooKeeper deletes the znode of a server.
+    #[setting(default = 90s, range = PERIOD, random("500ms", "1s"))]
+    #[spelling("zookeeper.session.timeout", Millis)]
     pub zookeeper_session_timeout: Duration,
     /// The time between two reports of a RegionServer to the master.
+    #[setting(default = 3s, range = PERIOD, random("200ms", "3s"))]
+    #[spelling("hbase.regionserver.msginterval", Millis)]
     pub report_interval: Duration,
     /// The time between two flushes of the memstores.
+    #[setting(default = 3600s, range = PERIOD, random("300ms", "3600s"))]
+    #[spelling("hbase.regionserver.optionalcacheflushinterval", Millis)]
     pub flush_interval: Duration,
     /// The time after which a RegionServer begins a new WAL file.
+    #[setting(default = 3600s, range = PERIOD, random("400ms", "3600s"))]
+    #[spelling("hbase.regionserver.logroll.period", Millis)]
     pub log_roll_period: Duration,
     /// The time for which a new master waits for missing RegionServers.
+    #[setting(default = 4500ms, range = PERIOD, random("20ms", "300ms"))]
+    #[spelling("hbase.master.wait.on.regionservers.timeout", Millis)]
     pub startup_wait: Duration,
     /// The time that HDFS needs to close the file of another writer.
+    // A DataNode gets the order with its next heartbeat.
+    #[setting(default = 3s, range = 10ms..=LEASE_RECOVERY_MAX, random("10ms", "200ms"))]
     pub lease_recovery_time: Duration,
     /// The time between the first and the second request to recover a lease.
+    #[setting(default = 4s, range = PERIOD, random("20ms", "250ms"))]
+    #[spelling("hbase.lease.recovery.first.pause", Millis)]
     pub lease_first_pause: Duration,
     /// The time between the later checks whether the file is closed.
+    #[setting(default = 1s, range = PERIOD, random("20ms", "100ms"))]
+    #[spelling("hbase.lease.recovery.pause", Millis)]
     pub lease_pause: Duration,
     /// The time until a server repeats a call to another one.
+    #[setting(default = 1s, range = PERIOD, random("50ms", "200ms"))]
     pub resend_interval: Duration,
     /// The time until a supervisor starts a server that has aborted.
+    #[setting(default = 10s, range = PERIOD, random("20ms", "500ms"))]
     pub restart_delay: Duration,
     /// The first pause of a client after an error. Later pauses grow to 200 times this.
+    #[setting(default = 100ms, range = PERIOD, random("10ms", "50ms"))]
+    #[spelling("hbase.client.pause", Millis)]
     pub client_pause: Duration,
     /// Time until a client repeats a call that has no answer, after a new lookup.
+    #[setting(default = 60s, range = PERIOD, random("300ms", "600ms"))]
+    #[spelling("hbase.rpc.timeout", Millis)]
     pub client_retry: Duration,
     /// Time until a client gives up; the outcome of its operation is then unknown.
+    #[setting(default = 1200s, range = PERIOD, random("1s", "3s"))]
+    #[spelling("hbase.client.operation.timeout", Millis)]
     pub client_give_up: Duration,
-}
-
-impl Default for HbaseConfig {
-    fn default() -> Self {
-        Self {
-            split_keys: Vec::new(),
-            zookeeper_session_timeout: Duration::secs(90),
-            report_interval: Duration::secs(3),
-            flush_interval: Duration::secs(3_600),
-            log_roll_period: Duration::secs(3_600),
-            startup_wait: Duration::millis(4_500),
-            // A DataNode gets the order with its next heartbeat.
-            lease_recovery_time: Duration::secs(3),
-            lease_first_pause: Duration::secs(4),
-            lease_pause: Duration::secs(1),
-            resend_interval: Duration::secs(1),
-            restart_delay: Duration::secs(10),
-            client_pause: Duration::millis(100),
-            client_retry: Duration::secs(60),
-            client_give_up: Duration::secs(1_200),
-        }
-    }
 }
 
 impl HbaseConfig {
@@ -92,24 +95,20 @@ impl HbaseConfig {
         if !self.split_keys.is_sorted_by(|one, next| one < next) {
             return Err("`split_keys` must be in ascending order, without duplicates".to_owned());
         }
-        if self.lease_recovery_time > LEASE_RECOVERY_MAX {
-            return Err("`lease_recovery_time` must be at most 64s".to_owned());
-        }
-        check_times(&[
-            ("zookeeper_session_timeout", self.zookeeper_session_timeout),
-            ("report_interval", self.report_interval),
-            ("flush_interval", self.flush_interval),
-            ("log_roll_period", self.log_roll_period),
-            ("startup_wait", self.startup_wait),
-            ("lease_recovery_time", self.lease_recovery_time),
-            ("lease_first_pause", self.lease_first_pause),
-            ("lease_pause", self.lease_pause),
-            ("resend_interval", self.resend_interval),
-            ("restart_delay", self.restart_delay),
-            ("client_pause", self.client_pause),
-            ("client_retry", self.client_retry),
-            ("client_give_up", self.client_give_up),
-        ])?;
+        self.check_ranges()?;
         self.client_times().check()
     }
 }
+
+/// The options of `hbase-site.xml`.
+pub(super) const SPELLINGS: Spellings = Spellings::new(
+    "Apache HBase",
+    HbaseConfig::OPTIONS,
+    &[
+        "hbase.client.retries.number",
+        "hbase.lease.recovery.dfs.timeout",
+        "hbase.lease.recovery.timeout",
+        "hbase.regionserver.wal.sync.timeout",
+        "hbase.wal.hsync",
+    ],
+);

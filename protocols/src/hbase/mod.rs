@@ -35,7 +35,6 @@ mod message;
 mod mutants;
 mod roles;
 mod server;
-mod spellings;
 mod state;
 mod timers;
 
@@ -88,8 +87,8 @@ impl Protocol for Hbase {
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] =
         &["active", "activating", "backup", "online", "stopped", "hdfs", "zookeeper", "client"];
-    const SPELLINGS: Spellings = spellings::SPELLINGS;
-    const SETTINGS: &'static [Setting] = spellings::SETTINGS;
+    const SPELLINGS: Spellings = config::SPELLINGS;
+    const SETTINGS: &'static [Setting] = HbaseConfig::SETTINGS;
     const COMMANDS: &'static [&'static str] = &[r#""move R1""#, r#""move meta""#];
 
     fn invariants() -> Vec<Box<dyn Invariant<HbaseNode>>> {

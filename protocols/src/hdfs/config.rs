@@ -2,42 +2,67 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_engine::Duration;
+use serde_json::Value;
+use sim_engine::{Duration, Spellings};
 
-use crate::hosted::{self, check_times, share};
-use crate::kit::ClientTimes;
+use crate::hosted::{self, PERIOD, share};
+use crate::kit::{ClientTimes, Settings};
 use crate::zab::ZabConfig;
 
 /// The settings of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct HdfsConfig {
     /// The time for a majority to write edits, start a segment or list segments.
+    #[setting(default = 20s, range = PERIOD, random("600ms", "1s", "2s"))]
+    #[spelling("dfs.qjournal.write-txns.timeout.ms", Millis)]
     pub write_timeout: Duration,
     /// The time for a majority to answer any other call, such as those of a recovery.
+    #[setting(default = 120s, range = PERIOD, random("800ms", "2s"))]
+    #[spelling("dfs.qjournal.prepare-recovery.timeout.ms", Millis)]
     pub recovery_timeout: Duration,
     /// The time between two attempts of the standby to read finalized segments.
+    #[setting(default = 60s, range = PERIOD, random("200ms", "1s"))]
+    #[spelling("dfs.ha.tail-edits.period", Seconds)]
     pub tail_edits_period: Duration,
     /// The time without new edits after which the standby asks the active NameNode to roll.
+    #[setting(default = 120s, range = PERIOD, random("200ms", "1s", "60s"))]
+    #[spelling("dfs.ha.log-roll.period", Seconds)]
     pub log_roll_period: Duration,
     /// What a failover controller does if the former active NameNode does not step down.
+    // Hadoop requires a method, and has no default.
+    #[setting(default = FencingMethod::ShellTrue, random("sshfence", "shell-true"))]
+    #[spelling("dfs.ha.fencing.methods", Custom(fencing_method))]
     pub fencing_method: FencingMethod,
     /// The time that the former active NameNode has to step down.
+    #[setting(default = 5s, range = PERIOD, random("100ms", "400ms"))]
+    #[spelling("ha.failover-controller.graceful-fence.rpc-timeout.ms", Millis)]
     pub graceful_fence_timeout: Duration,
     /// The time after which `sshfence` fails.
+    #[setting(default = 30s, range = PERIOD, random("200ms", "1s"))]
+    #[spelling("dfs.ha.fencing.ssh.connect-timeout", Millis)]
     pub ssh_connect_timeout: Duration,
     /// The time without contact until the session of a failover controller expires.
+    #[setting(default = 10s, range = PERIOD, random("500ms", "1s"))]
+    #[spelling("ha.zookeeper.session-timeout.ms", Millis)]
     pub zookeeper_session_timeout: Duration,
     /// The time between two health checks, and the pause after a failed fencing.
+    #[setting(default = 1s, range = PERIOD, random("50ms", "200ms"))]
+    #[spelling("ha.health-monitor.check-interval.ms", Millis)]
     pub health_check_interval: Duration,
     /// The time after which a health check without an answer fails.
+    #[setting(default = 45s, range = PERIOD, random("300ms", "1s"))]
+    #[spelling("ha.health-monitor.rpc-timeout.ms", Millis)]
     pub health_rpc_timeout: Duration,
     /// The time until a supervisor starts a NameNode that has exited or was fenced.
+    #[setting(default = 10s, range = PERIOD, random("20ms", "500ms"))]
     pub restart_delay: Duration,
     /// Time until a client repeats its request, at the other NameNode.
+    #[setting(default = 1s, random("50ms", "150ms"))]
     pub client_retry: Duration,
     /// Time until a client gives up; the outcome of its operation is then unknown.
+    #[setting(default = 60s, random("800ms", "2s"))]
     pub client_give_up: Duration,
 }
 
@@ -50,27 +75,6 @@ pub enum FencingMethod {
     Sshfence,
     /// `shell(/bin/true)`: does nothing and succeeds, so that only the epochs fence.
     ShellTrue,
-}
-
-impl Default for HdfsConfig {
-    fn default() -> Self {
-        Self {
-            write_timeout: Duration::secs(20),
-            recovery_timeout: Duration::secs(120),
-            tail_edits_period: Duration::secs(60),
-            log_roll_period: Duration::secs(120),
-            // Hadoop requires a method, and has no default.
-            fencing_method: FencingMethod::ShellTrue,
-            graceful_fence_timeout: Duration::secs(5),
-            ssh_connect_timeout: Duration::secs(30),
-            zookeeper_session_timeout: Duration::secs(10),
-            health_check_interval: Duration::secs(1),
-            health_rpc_timeout: Duration::secs(45),
-            restart_delay: Duration::secs(10),
-            client_retry: Duration::secs(1),
-            client_give_up: Duration::secs(60),
-        }
-    }
 }
 
 impl HdfsConfig {
@@ -88,18 +92,30 @@ impl HdfsConfig {
     }
 
     pub(super) fn check(&self) -> Result<(), String> {
-        check_times(&[
-            ("write_timeout", self.write_timeout),
-            ("recovery_timeout", self.recovery_timeout),
-            ("tail_edits_period", self.tail_edits_period),
-            ("log_roll_period", self.log_roll_period),
-            ("graceful_fence_timeout", self.graceful_fence_timeout),
-            ("ssh_connect_timeout", self.ssh_connect_timeout),
-            ("zookeeper_session_timeout", self.zookeeper_session_timeout),
-            ("health_check_interval", self.health_check_interval),
-            ("health_rpc_timeout", self.health_rpc_timeout),
-            ("restart_delay", self.restart_delay),
-        ])?;
+        self.check_ranges()?;
         self.client_times().check()
     }
+}
+
+/// The options of `hdfs-site.xml` and `core-site.xml`.
+pub(super) const SPELLINGS: Spellings = Spellings::new(
+    "HDFS",
+    HdfsConfig::OPTIONS,
+    &[
+        "dfs.ha.tail-edits.in-progress",
+        "dfs.journalnode.enable.sync",
+        "dfs.qjournal.queued-edits.limit.mb",
+        "dfs.qjournal.start-segment.timeout.ms",
+        "dfs.replication",
+        "ha.failover-controller.new-active.rpc-timeout.ms",
+    ],
+);
+
+fn fencing_method(text: &str) -> Result<Vec<(&'static str, Value)>, &'static str> {
+    let method = match text {
+        "sshfence" => "sshfence",
+        "shell(/bin/true)" | "shell(true)" | "shell-true" => "shell-true",
+        _ => return Err("`sshfence` or `shell(/bin/true)`"),
+    };
+    Ok(vec![("fencing_method", method.into())])
 }

@@ -36,7 +36,6 @@ mod message;
 mod mutants;
 mod roles;
 mod server;
-mod spellings;
 mod timers;
 
 pub use admin::Admin;
@@ -88,8 +87,8 @@ impl Protocol for Hdfs {
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] =
         &["active", "activating", "standby", "stopped", "journal", "zookeeper", "client"];
-    const SPELLINGS: Spellings = spellings::SPELLINGS;
-    const SETTINGS: &'static [Setting] = spellings::SETTINGS;
+    const SPELLINGS: Spellings = config::SPELLINGS;
+    const SETTINGS: &'static [Setting] = HdfsConfig::SETTINGS;
     const COMMANDS: &'static [&'static str] = &[r#""kill""#, r#""hang""#, r#""start""#];
 
     fn invariants() -> Vec<Box<dyn Invariant<HdfsNode>>> {

@@ -1,111 +1,192 @@
 //! The settings, with the defaults of Kafka 3.9.
 
+use std::ops::RangeInclusive;
+
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_engine::{Duration, Span};
+use serde_json::{Value, json};
+use sim_engine::{Duration, Span, Spellings, Unit};
 
-use crate::kit::check_count;
+use crate::kit::Settings;
 use crate::raft::RaftConfig;
 use crate::zab::ZabConfig;
 
 const PARTITIONS_MAX: u16 = 16;
 /// The state of a partition must fit into one number of Raft or ZooKeeper.
 pub(super) const REPLICAS_MAX: u16 = 9;
-/// Timers run at fractions of the configured times.
-const TIME_MIN: Duration = Duration::millis(1);
 const TIME_MAX: Duration = Duration::secs(86_400);
+/// Timers run at fractions of the configured times.
+const TIMES: RangeInclusive<Duration> = Duration::millis(1)..=TIME_MAX;
 const USUAL_DELIVERY_TIMEOUT: Duration = Duration::secs(120);
-const ZOOKEEPER_SESSION_MIN: Duration = Duration::millis(18);
 
 /// The settings of the brokers, of their only topic, and of the clients.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 #[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
+#[setting(errors_name_options)]
 pub struct KafkaConfig {
     /// What the nodes with the role `quorum` are. Default: `kraft`.
+    #[setting(default = Mode::Kraft)]
+    #[setting(fixed = "each one has its own random scenario, with times that fit it")]
     pub(super) mode: Mode,
     /// The number of partitions. The hash of a key selects one; figures show the first.
+    #[setting(default = 1, range = 1..=PARTITIONS_MAX, random("1", "2", "3"))]
+    #[spelling("num.partitions", Number)]
     pub(super) partitions: u16,
     /// The number of replicas of each partition. Default: 3, or all brokers if there are fewer.
+    #[setting(range = 1..=REPLICAS_MAX, random("1", "2", "3", "4"))]
+    #[spelling("default.replication.factor", Number)]
+    #[spelling("replication.factor", Number)]
     pub(super) replication_factor: Option<u16>,
     /// With a smaller ISR, `acks=all` is refused and the high watermark stands still. A value above
     /// the replication factor counts as that.
+    #[setting(default = 1, range = 1.., random("1", "2", "3"))]
+    #[spelling("min.insync.replicas", Number)]
     pub(super) min_insync_replicas: u16,
     /// Whether a replica outside the ISR leads if no other one can.
+    #[setting(default = false, random("true", "false"))]
+    #[spelling("unclean.leader.election.enable", YesNo)]
     pub(super) unclean_leader_election: bool,
     /// Whether replicas that leave an ISR below its minimum stay electable. Requires `kraft`.
+    #[setting(default = false, random("true", "false"))]
+    #[spelling("eligible.leader.replicas.version", Custom(feature_level))]
     pub(super) eligible_leader_replicas: bool,
     /// The replicas that have a record when its producer reports success. Default: `all`.
+    #[setting(default = Acks::All, random(r#""0""#, r#""1""#, "all"))]
+    #[spelling("acks", Custom(acks))]
     pub(super) acks: Acks,
     /// Whether the leader recognizes repeated records. Default: true, unless `acks` or `retries`
     /// exclude it.
+    #[setting(random("true", "false"))]
+    #[spelling("enable.idempotence", YesNo)]
     pub(super) idempotence: Option<bool>,
     /// How often a producer repeats a record. Default: until `delivery_timeout`.
+    #[setting(random("0", "2", "100"))]
+    #[spelling("retries", Number)]
     pub(super) retries: Option<u64>,
     /// Time until a client closes a connection on which it has no response.
+    #[setting(default = 30s, range = TIMES, random("200ms", "600ms"))]
+    #[spelling("request.timeout.ms", Millis)]
     pub(super) request_timeout: Duration,
     /// Time until a client gives up. Default: 120 s, or `request_timeout` if that is longer.
+    #[setting(range = TIMES, random("600ms", "3s"))]
+    #[spelling("delivery.timeout.ms", Millis)]
     delivery_timeout: Option<Duration>,
     /// The pause of a client after an error. It doubles with each further one.
+    #[setting(default = 100ms, range = TIMES, random("20ms", "100ms"))]
+    #[spelling("retry.backoff.ms", Millis)]
     pub(super) retry_backoff: Duration,
     /// The longest such pause.
+    #[setting(default = 1s, range = TIMES, random("100ms", "300ms"))]
+    #[spelling("retry.backoff.max.ms", Millis)]
     pub(super) retry_backoff_max: Duration,
     /// The pause of a client before it connects to a broker again. It doubles with each failure.
+    #[setting(default = 50ms, range = TIMES, random("10ms", "50ms"))]
+    #[spelling("reconnect.backoff.ms", Millis)]
     pub(super) reconnect_backoff: Duration,
     /// The longest such pause.
+    #[setting(default = 1s, range = TIMES, random("100ms", "300ms"))]
+    #[spelling("reconnect.backoff.max.ms", Millis)]
     pub(super) reconnect_backoff_max: Duration,
     /// Time until a client or a broker gives up connecting. That of a client doubles with each
     /// failure.
+    #[setting(default = 10s, range = TIMES, random("100ms", "300ms"))]
+    #[spelling("socket.connection.setup.timeout.ms", Millis)]
     pub(super) connection_setup_timeout: Duration,
     /// The longest such time.
+    #[setting(default = 30s, range = TIMES, random("300ms", "600ms"))]
+    #[spelling("socket.connection.setup.timeout.max.ms", Millis)]
     pub(super) connection_setup_timeout_max: Duration,
     /// Time after which a client asks for the leaders although there was no error.
+    #[setting(default = 300s, range = TIMES, random("300ms", "5s"))]
+    #[spelling("metadata.max.age.ms", Millis)]
     pub(super) metadata_max_age: Duration,
     /// What a client does if it reaches none of the brokers in its last metadata. Default: `none`.
+    #[setting(default = RecoveryStrategy::None, random("none", "rebootstrap"))]
+    #[spelling("metadata.recovery.strategy", Word)]
     pub(super) metadata_recovery_strategy: RecoveryStrategy,
     /// Time for which a follower may lag before its leader removes it from the ISR. The leader
     /// checks twice in this time.
+    #[setting(default = 30s, range = TIMES, random("200ms", "1s"))]
+    #[spelling("replica.lag.time.max.ms", Millis)]
     pub(super) replica_lag_time_max: Duration,
     /// Time for which a leader holds a fetch while it has no new record.
+    #[setting(default = 500ms, range = TIMES, random("50ms", "150ms"))]
+    #[spelling("replica.fetch.wait.max.ms", Millis)]
     pub(super) replica_fetch_wait_max: Duration,
     /// The pause of a follower after an error.
+    #[setting(default = 1s, range = TIMES, random("20ms", "200ms"))]
+    #[spelling("replica.fetch.backoff.ms", Millis)]
     pub(super) replica_fetch_backoff: Duration,
     /// Time until a follower gives up connecting to its leader. It does not limit a fetch.
+    #[setting(default = 30s, range = TIMES, random("300ms", "2s"))]
+    #[spelling("replica.socket.timeout.ms", Millis)]
     pub(super) replica_socket_timeout: Duration,
     /// Time until a broker closes a connection to another broker without a response, such as that
     /// of a fetch. It stands for `request.timeout.ms` in the file of the brokers.
+    #[setting(default = 30s, range = TIMES, random("300ms", "2s"))]
     pub(super) broker_request_timeout: Duration,
     /// Time until a broker closes a connection to the controller without a response.
+    #[setting(default = 30s, range = TIMES, random("300ms", "2s"))]
+    #[spelling("controller.socket.timeout.ms", Millis)]
     pub(super) controller_socket_timeout: Duration,
     /// Whether a broker that gets `shutdown` waits until the controller has moved its partitions.
+    #[setting(default = true, random("true", "false"))]
+    #[spelling("controlled.shutdown.enable", YesNo)]
     pub(super) controlled_shutdown: bool,
     /// With `zookeeper`, the pause between its three requests for that.
+    #[setting(default = 5s, range = TIMES, random("50ms", "300ms"))]
+    #[setting(drawn_before = metadata_max_age)]
+    #[spelling("controlled.shutdown.retry.backoff.ms", Millis)]
     pub(super) controlled_shutdown_backoff: Duration,
     /// Whether the controller makes the first replica of a partition its leader again.
+    #[setting(default = true, random("true", "false"))]
+    #[spelling("auto.leader.rebalance.enable", YesNo)]
     pub(super) auto_leader_rebalance: bool,
     /// Time between two checks for that.
+    #[setting(default = 300s, range = TIMES, random("500ms", "3s"))]
+    #[spelling("leader.imbalance.check.interval.seconds", Seconds)]
     pub(super) leader_imbalance_check_interval: Duration,
     /// Time between two checkpoints of the high watermarks.
+    #[setting(default = 5s, range = TIMES, random("100ms", "5s"))]
+    #[spelling("replica.high.watermark.checkpoint.interval.ms", Millis)]
     pub(super) checkpoint_interval: Duration,
     /// Time between two write-backs of the page cache by the kernel. A power failure loses the
     /// records since the last one.
+    #[setting(default = 30s, range = TIMES, random("100ms", "30s"))]
     pub(super) write_back_interval: Duration,
     /// The number of records after which a replica syncs its log before it goes on. Default: never.
+    #[setting(range = 1.., random("1", "5"))]
+    #[spelling("log.flush.interval.messages", Number)]
+    #[spelling("flush.messages", Number)]
     pub(super) flush_interval_messages: Option<u64>,
     /// With `kraft`, the time after its start at which a broker exits unless it has registered.
+    #[setting(default = 60s, range = TIMES, random("4s", "60s"))]
+    #[setting(drawn_before = checkpoint_interval)]
+    #[spelling("initial.broker.registration.timeout.ms", Millis)]
     pub(super) registration_timeout: Duration,
     /// With `kraft`, the time between two heartbeats of a broker.
+    #[setting(default = 2s, range = TIMES, random("50ms", "150ms"))]
+    #[spelling("broker.heartbeat.interval.ms", Millis)]
     pub(super) broker_heartbeat_interval: Duration,
     /// With `kraft`, the time without a heartbeat until the controller fences a broker.
+    #[setting(default = 9s, range = TIMES, random("300ms", "1s"))]
+    #[spelling("broker.session.timeout.ms", Millis)]
     pub(super) broker_session_timeout: Duration,
     /// With `kraft`, the time without the active controller until a broker or another controller
     /// looks for a new one.
+    #[setting(default = 2s, range = TIMES, random("200ms", "400ms"))]
+    #[spelling("controller.quorum.fetch.timeout.ms", Millis)]
     pub(super) quorum_fetch_timeout: Duration,
     /// With `kraft`, the longest random addition to that time before an election.
+    #[setting(default = 1s, range = TIMES, random("100ms", "300ms"))]
+    #[spelling("controller.quorum.election.timeout.ms", Millis)]
     pub(super) quorum_election_timeout: Duration,
     /// With `zookeeper`, the time without contact until the session of a broker expires. A tick of
     /// ZooKeeper is a ninth of it.
+    #[setting(default = 18s, range = 18ms..=TIME_MAX, random("600ms", "1200ms"))]
+    #[spelling("zookeeper.session.timeout.ms", Millis)]
     pub(super) zookeeper_session_timeout: Duration,
 }
 
@@ -144,51 +225,6 @@ pub(super) enum Acks {
     /// The whole ISR.
     #[serde(rename = "all")]
     All,
-}
-
-impl Default for KafkaConfig {
-    fn default() -> Self {
-        Self {
-            mode: Mode::Kraft,
-            partitions: 1,
-            replication_factor: None,
-            min_insync_replicas: 1,
-            unclean_leader_election: false,
-            eligible_leader_replicas: false,
-            acks: Acks::All,
-            idempotence: None,
-            retries: None,
-            request_timeout: Duration::secs(30),
-            delivery_timeout: None,
-            retry_backoff: Duration::millis(100),
-            retry_backoff_max: Duration::secs(1),
-            reconnect_backoff: Duration::millis(50),
-            reconnect_backoff_max: Duration::secs(1),
-            connection_setup_timeout: Duration::secs(10),
-            connection_setup_timeout_max: Duration::secs(30),
-            controlled_shutdown_backoff: Duration::secs(5),
-            metadata_max_age: Duration::secs(300),
-            metadata_recovery_strategy: RecoveryStrategy::None,
-            replica_lag_time_max: Duration::secs(30),
-            replica_fetch_wait_max: Duration::millis(500),
-            replica_fetch_backoff: Duration::secs(1),
-            replica_socket_timeout: Duration::secs(30),
-            broker_request_timeout: Duration::secs(30),
-            controller_socket_timeout: Duration::secs(30),
-            controlled_shutdown: true,
-            auto_leader_rebalance: true,
-            leader_imbalance_check_interval: Duration::secs(300),
-            registration_timeout: Duration::secs(60),
-            checkpoint_interval: Duration::secs(5),
-            write_back_interval: Duration::secs(30),
-            flush_interval_messages: None,
-            broker_heartbeat_interval: Duration::secs(2),
-            broker_session_timeout: Duration::secs(9),
-            quorum_fetch_timeout: Duration::secs(2),
-            quorum_election_timeout: Duration::secs(1),
-            zookeeper_session_timeout: Duration::secs(18),
-        }
-    }
 }
 
 pub(super) const fn share(time: Duration, parts: u64) -> Duration {
@@ -271,18 +307,7 @@ impl KafkaConfig {
     }
 
     pub(super) fn check(&self) -> Result<(), String> {
-        check_count("num.partitions", self.partitions, PARTITIONS_MAX)?;
-        check_count(
-            "default.replication.factor",
-            self.replication_factor.unwrap_or(1),
-            REPLICAS_MAX,
-        )?;
-        if self.min_insync_replicas == 0 {
-            return Err("`min.insync.replicas` must be at least 1".to_owned());
-        }
-        if self.flush_interval_messages == Some(0) {
-            return Err("`log.flush.interval.messages` must be at least 1".to_owned());
-        }
+        self.check_ranges()?;
         if self.eligible_leader_replicas && self.mode == Mode::Zookeeper {
             return Err("`eligible_leader_replicas` requires the `mode` `kraft`".to_owned());
         }
@@ -290,42 +315,6 @@ impl KafkaConfig {
             return Err("`enable.idempotence` requires `acks` `all` and `retries` above 0; \
                         remove it or set it to false"
                 .to_owned());
-        }
-        self.check_times()
-    }
-
-    fn check_times(&self) -> Result<(), String> {
-        let rebalance_interval = self.leader_imbalance_check_interval;
-        for (name, time, min) in [
-            ("request.timeout.ms", self.request_timeout, TIME_MIN),
-            ("delivery.timeout.ms", self.delivery_timeout(), TIME_MIN),
-            ("retry.backoff.ms", self.retry_backoff, TIME_MIN),
-            ("replica.lag.time.max.ms", self.replica_lag_time_max, TIME_MIN),
-            ("replica.fetch.wait.max.ms", self.replica_fetch_wait_max, TIME_MIN),
-            ("replica.fetch.backoff.ms", self.replica_fetch_backoff, TIME_MIN),
-            ("replica.socket.timeout.ms", self.replica_socket_timeout, TIME_MIN),
-            ("broker_request_timeout", self.broker_request_timeout, TIME_MIN),
-            ("controller.socket.timeout.ms", self.controller_socket_timeout, TIME_MIN),
-            ("initial.broker.registration.timeout.ms", self.registration_timeout, TIME_MIN),
-            ("leader.imbalance.check.interval.seconds", rebalance_interval, TIME_MIN),
-            ("retry.backoff.max.ms", self.retry_backoff_max, TIME_MIN),
-            ("reconnect.backoff.ms", self.reconnect_backoff, TIME_MIN),
-            ("reconnect.backoff.max.ms", self.reconnect_backoff_max, TIME_MIN),
-            ("socket.connection.setup.timeout.ms", self.connection_setup_timeout, TIME_MIN),
-            ("socket.connection.setup.timeout.max.ms", self.connection_setup_timeout_max, TIME_MIN),
-            ("controlled.shutdown.retry.backoff.ms", self.controlled_shutdown_backoff, TIME_MIN),
-            ("metadata.max.age.ms", self.metadata_max_age, TIME_MIN),
-            ("write_back_interval", self.write_back_interval, TIME_MIN),
-            ("replica.high.watermark.checkpoint.interval.ms", self.checkpoint_interval, TIME_MIN),
-            ("broker.heartbeat.interval.ms", self.broker_heartbeat_interval, TIME_MIN),
-            ("broker.session.timeout.ms", self.broker_session_timeout, TIME_MIN),
-            ("controller.quorum.fetch.timeout.ms", self.quorum_fetch_timeout, TIME_MIN),
-            ("controller.quorum.election.timeout.ms", self.quorum_election_timeout, TIME_MIN),
-            ("zookeeper.session.timeout.ms", self.zookeeper_session_timeout, ZOOKEEPER_SESSION_MIN),
-        ] {
-            if !(min..=TIME_MAX).contains(&time) {
-                return Err(format!("`{name}` must be between {} and one day", min.exact()));
-            }
         }
         // `KafkaConfig.validateValues` and `KafkaProducer.configureDeliveryTimeout`.
         let fetch_wait = ("replica.fetch.wait.max.ms", self.replica_fetch_wait_max);
@@ -357,4 +346,43 @@ impl KafkaConfig {
         parts.extend((self.partitions > 1).then(|| "bars and logs: p0".to_owned()));
         parts
     }
+}
+
+/// The options of brokers, topics and clients.
+pub(super) const SPELLINGS: Spellings = Spellings::new(
+    "Kafka",
+    KafkaConfig::OPTIONS,
+    &[
+        "batch.size",
+        "cleanup.policy",
+        "connections.max.idle.ms",
+        "controlled.shutdown.max.retries",
+        "isolation.level",
+        "leader.imbalance.per.broker.percentage",
+        "linger.ms",
+        "log.flush.interval.ms",
+        "log.retention.ms",
+        "max.in.flight.requests.per.connection",
+        "num.replica.fetchers",
+        "replica.fetch.max.bytes",
+        "transactional.id",
+    ],
+);
+
+type Assignments = Result<Vec<(&'static str, Value)>, &'static str>;
+
+fn acks(text: &str) -> Assignments {
+    match text {
+        "0" | "1" => Ok(vec![("acks", json!(text))]),
+        "all" | "-1" => Ok(vec![("acks", json!("all"))]),
+        _ => Err("`0`, `1`, `all` or `-1`"),
+    }
+}
+
+fn feature_level(text: &str) -> Assignments {
+    let is_on = match text {
+        "0" | "1" => json!(text == "1"),
+        _ => Unit::YesNo.convert(text).or(Err("`0` or `1`"))?,
+    };
+    Ok(vec![("eligible_leader_replicas", is_on)])
 }

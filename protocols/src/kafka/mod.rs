@@ -36,7 +36,6 @@ mod metadata;
 mod mutants;
 mod roles;
 mod server;
-mod spellings;
 mod timers;
 mod topic;
 mod waits;
@@ -91,10 +90,10 @@ impl Protocol for Kafka {
     const TIMERS: &'static [&'static str] = Timer::NAMES;
     const ROLES: &'static [&'static str] =
         &["broker", "leader", "follower", "controller", "standby", "zookeeper", "client"];
-    const SETTINGS: &'static [Setting] = spellings::SETTINGS;
+    const SETTINGS: &'static [Setting] = KafkaConfig::SETTINGS;
     const COMMANDS: &'static [&'static str] =
         &[r#""shutdown""#, r#""elect-preferred""#, r#""elect-unclean""#];
-    const SPELLINGS: sim_engine::Spellings = spellings::KAFKA;
+    const SPELLINGS: sim_engine::Spellings = config::SPELLINGS;
 
     fn invariants() -> Vec<Box<dyn Invariant<KafkaNode>>> {
         invariants::all()

@@ -4,30 +4,27 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::{Duration, PerMillion};
 
-use crate::kit::{ClientSettings, ClientTimes, LeaseTerm};
+use crate::kit::{ClientSettings, ClientTimes, LeaseTerm, Settings};
 
 /// The settings of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 pub struct LeaseConfig {
     /// The time for which a cache may use a value.
+    #[setting(default = LeaseTerm::default().length, random("50ms", "1s"))]
     pub lease_term: Duration,
     /// The largest assumed deviation of a clock from the true rate.
+    #[setting(default = LeaseTerm::default().drift_bound, random("0%", "25%"))]
     pub drift_bound: PerMillion,
     /// Whether the server recalls leases for a write. Otherwise the write waits until they expire.
+    #[setting(default = true, random("true", "false"))]
     pub recalls: bool,
     /// Time until a client repeats its request at another node.
+    #[setting(default = ClientTimes::default().client_retry, random("40ms", "300ms"))]
     pub client_retry: Duration,
     /// Time until a client gives up; the outcome of its operation is then unknown.
+    #[setting(default = ClientTimes::default().client_give_up, random("400ms", "5s"))]
     pub client_give_up: Duration,
-}
-
-impl Default for LeaseConfig {
-    fn default() -> Self {
-        let LeaseTerm { length, drift_bound } = LeaseTerm::default();
-        let ClientTimes { client_retry, client_give_up } = ClientTimes::default();
-        Self { lease_term: length, drift_bound, recalls: true, client_retry, client_give_up }
-    }
 }
 
 impl LeaseConfig {

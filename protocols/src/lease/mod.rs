@@ -75,13 +75,7 @@ impl Protocol for Lease {
     const MESSAGES: &'static [&'static str] = Message::KINDS;
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] = &["server", "delaying", "cache", "holder", "client"];
-    const SETTINGS: &'static [Setting] = &[
-        Setting::one_of("lease_term", &["50ms", "1s"]),
-        Setting::one_of("drift_bound", &["0%", "25%"]),
-        Setting::one_of("recalls", &["true", "false"]),
-        Setting::one_of("client_retry", &["40ms", "300ms"]),
-        Setting::one_of("client_give_up", &["400ms", "5s"]),
-    ];
+    const SETTINGS: &'static [Setting] = LeaseConfig::SETTINGS;
 
     fn invariants() -> Vec<Box<dyn Invariant<LeaseNode>>> {
         invariants::all()

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::Duration;
 
+use crate::kit::Settings;
 use crate::redis::RedisConfig;
 use crate::zab::ZabConfig;
 
@@ -79,57 +80,52 @@ pub struct Renewals {
 }
 
 /// The settings of a lock.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 pub struct LockConfig {
     /// Where the lock is stored, and how a client acquires it. Default: `set-nx-ex`.
+    #[setting(default = Design::SetNxEx, fixed = "each design needs its own nodes")]
     pub design: Design,
     /// The time to live of a key or a row. With 0, a row never expires.
+    #[setting(default = 30s, random("300ms", "1s", "3s"))]
     pub ttl: Duration,
     /// How a client deletes a key or a row. Default: `compare-and-delete`.
+    #[setting(default = Release::CompareAndDelete, fixed = OWN_SCENARIO)]
     pub release: Release,
     /// What identifies the owner in a key or a row. Default: `unique`.
+    #[setting(default = OwnerId::Unique, fixed = OWN_SCENARIO)]
     pub owner_id: OwnerId,
     /// When a holder extends a key or a row. Default: `off`.
+    #[setting(default = Watchdog::Off, random("off", "third"))]
     pub watchdog: Watchdog,
     /// A holder abandons its job when the validity ends by its own clock, a renewal is refused, or
     /// its connection to ZooKeeper is lost.
+    #[setting(default = true, fixed = OWN_SCENARIO)]
     pub stops_when_lost: bool,
     /// After a lost reply, a client recognizes its own row or znode.
+    #[setting(default = true, random("true", "false"))]
     pub recognizes_own: bool,
     /// Each holder gets a fencing token, and the store refuses earlier ones.
+    #[setting(default = false, random("true", "false"))]
     pub fencing: bool,
     /// Time after a restart in which a Redis server refuses the commands of clients.
+    #[setting(default = 0s, random("0s", "3s"))]
     pub restart_delay: Duration,
     /// The mean time between two attempts.
+    #[setting(default = 200ms, random("20ms", "400ms"))]
     pub retry: Duration,
     /// Time for which a client waits for a reply.
+    #[setting(default = 500ms, random("100ms", "2s"))]
     pub timeout: Duration,
     /// The settings of Redis servers and Sentinels.
+    #[setting(fixed = "the protocols of Redis draw these")]
     pub redis: RedisConfig,
     /// The settings of ZooKeeper.
+    #[setting(fixed = "`zab` draws these")]
     pub zookeeper: ZabConfig,
 }
 
-impl Default for LockConfig {
-    fn default() -> Self {
-        Self {
-            design: Design::SetNxEx,
-            ttl: Duration::secs(30),
-            release: Release::CompareAndDelete,
-            owner_id: OwnerId::Unique,
-            watchdog: Watchdog::Off,
-            stops_when_lost: true,
-            recognizes_own: true,
-            fencing: false,
-            restart_delay: Duration::ZERO,
-            retry: Duration::millis(200),
-            timeout: Duration::millis(500),
-            redis: RedisConfig::default(),
-            zookeeper: ZabConfig::default(),
-        }
-    }
-}
+const OWN_SCENARIO: &str = "the other values are unsafe, as `lock-expiry-deletes-others` shows";
 
 /// The shortest time to live, and the shortest interval of a client.
 pub(super) const TIME_MIN: Duration = Duration::millis(10);

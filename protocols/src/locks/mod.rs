@@ -29,7 +29,6 @@ mod invariants;
 mod message;
 mod mutants;
 mod nodes;
-mod random;
 mod roles;
 mod server;
 mod state;
@@ -148,7 +147,7 @@ impl Protocol for Locks {
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] =
         &["idle", "waiting", "holder", "free", "locked", "sentinel", "store"];
-    const SETTINGS: &'static [Setting] = random::SETTINGS;
+    const SETTINGS: &'static [Setting] = LockConfig::SETTINGS;
 
     fn invariants() -> Vec<Box<dyn Invariant<LockNode>>> {
         invariants::all()

@@ -3,31 +3,45 @@
 use history_checkers::Isolation;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_engine::{Duration, Spelling, Spellings, Unit};
+use sim_engine::{Duration, Spellings};
 
-use crate::kit::ClientTimes;
+use crate::kit::{ClientTimes, Settings};
 
 /// The settings of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct MvccConfig {
     /// The level of all transactions: `read-committed` or `snapshot-isolation`.
+    #[setting(default = IsolationLevel::ReadCommitted)]
+    #[setting(random("read-committed", "snapshot-isolation"))]
+    #[spelling("default_transaction_isolation", Custom(level))]
     pub default_transaction_isolation: IsolationLevel,
     /// The level that the invariant `isolation` demands; default: that of the transactions.
+    #[setting(fixed = "a stronger level than that of the transactions fails")]
     pub required_isolation: Option<IsolationLevel>,
     /// The time after which a waiting write looks for a deadlock.
+    #[setting(default = 1s, range = 1ms.., random("20ms", "1s"))]
+    #[spelling("deadlock_timeout", Millis)]
     pub deadlock_timeout: Duration,
     /// The time after which a waiting write fails; 0 for no limit.
+    #[setting(default = 0s, random("30ms", "150ms"))]
+    #[spelling("lock_timeout", Millis)]
     pub lock_timeout: Duration,
     /// The time after which the server disconnects a client that is silent within a transaction; 0
     /// for no limit.
+    #[setting(default = 0s, random("0s", "100ms", "2s"))]
+    #[spelling("idle_in_transaction_session_timeout", Millis)]
     pub idle_in_transaction_session_timeout: Duration,
     /// The time between two removals of old versions; 0 for none.
+    #[setting(default = 60s, random("0s", "20ms", "1s"))]
+    #[spelling("autovacuum_naptime", Seconds)]
     pub autovacuum_naptime: Duration,
     /// Time until a client dials again. It never repeats a statement.
+    #[setting(default = 200ms, random("150ms", "400ms"))]
     pub client_retry: Duration,
     /// Time until a client gives up on a statement, and with it on its connection.
+    #[setting(default = 5s, random("1500ms", "3s"))]
     pub client_give_up: Duration,
 }
 
@@ -63,21 +77,6 @@ impl IsolationLevel {
     }
 }
 
-impl Default for MvccConfig {
-    fn default() -> Self {
-        Self {
-            default_transaction_isolation: IsolationLevel::ReadCommitted,
-            required_isolation: None,
-            deadlock_timeout: Duration::secs(1),
-            lock_timeout: Duration::ZERO,
-            idle_in_transaction_session_timeout: Duration::ZERO,
-            autovacuum_naptime: Duration::secs(60),
-            client_retry: Duration::millis(200),
-            client_give_up: Duration::secs(5),
-        }
-    }
-}
-
 impl MvccConfig {
     pub(super) const fn client_times(&self) -> ClientTimes {
         ClientTimes { client_retry: self.client_retry, client_give_up: self.client_give_up }
@@ -94,9 +93,7 @@ impl MvccConfig {
                         `snapshot-isolation`; `required_isolation` checks for `serializable`";
             return Err(rule.to_owned());
         }
-        if self.deadlock_timeout < Duration::millis(1) {
-            return Err("`deadlock_timeout` must be at least 1ms".to_owned());
-        }
+        self.check_ranges()?;
         if (Duration::nanos(1)..Duration::millis(1)).contains(&self.autovacuum_naptime) {
             return Err("`autovacuum_naptime` must be at least 1ms, or 0 for no vacuum".to_owned());
         }
@@ -104,20 +101,12 @@ impl MvccConfig {
     }
 }
 
-/// The options of `postgresql.conf`, with their units.
+/// The options of `postgresql.conf`.
 pub(super) const SPELLINGS: Spellings = Spellings::new(
     "PostgreSQL",
-    &[
-        Spelling::new(LEVEL, LEVEL, Unit::Custom(level)),
-        Spelling::new("deadlock_timeout", "deadlock_timeout", Unit::Millis),
-        Spelling::new("lock_timeout", "lock_timeout", Unit::Millis),
-        Spelling::new(IDLE_TIMEOUT, IDLE_TIMEOUT, Unit::Millis),
-        Spelling::new("autovacuum_naptime", "autovacuum_naptime", Unit::Seconds),
-    ],
+    MvccConfig::OPTIONS,
     &["synchronous_commit", "statement_timeout", "fsync", "old_snapshot_threshold"],
 );
-const LEVEL: &str = "default_transaction_isolation";
-const IDLE_TIMEOUT: &str = "idle_in_transaction_session_timeout";
 
 fn level(text: &str) -> Result<Vec<(&'static str, serde_json::Value)>, &'static str> {
     let level = match text.to_ascii_lowercase().replace([' ', '_'], "-").as_str() {
@@ -126,5 +115,5 @@ fn level(text: &str) -> Result<Vec<(&'static str, serde_json::Value)>, &'static 
         "serializable" => "serializable",
         _ => return Err("`read-committed`, or `snapshot-isolation` for `repeatable read`"),
     };
-    Ok(vec![(LEVEL, level.into())])
+    Ok(vec![("default_transaction_isolation", level.into())])
 }

@@ -68,19 +68,7 @@ impl Protocol for Mvcc {
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] = &["server", "client"];
     const SPELLINGS: Spellings = config::SPELLINGS;
-    const SETTINGS: &'static [Setting] = &[
-        Setting::one_of("default_transaction_isolation", &["read-committed", "snapshot-isolation"]),
-        Setting::fixed(
-            "required_isolation",
-            "a stronger level than that of the transactions fails",
-        ),
-        Setting::one_of("deadlock_timeout", &["20ms", "1s"]),
-        Setting::one_of("lock_timeout", &["30ms", "150ms"]),
-        Setting::one_of("idle_in_transaction_session_timeout", &["0s", "100ms", "2s"]),
-        Setting::one_of("autovacuum_naptime", &["0s", "20ms", "1s"]),
-        Setting::one_of("client_retry", &["150ms", "400ms"]),
-        Setting::one_of("client_give_up", &["1500ms", "3s"]),
-    ];
+    const SETTINGS: &'static [Setting] = MvccConfig::SETTINGS;
 
     fn invariants() -> Vec<Box<dyn Invariant<MvccNode>>> {
         invariants::all()

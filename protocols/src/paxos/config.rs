@@ -4,29 +4,37 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::{Duration, Setting, Span};
 
-use crate::kit::ClientTimes;
+use crate::kit::{ClientTimes, Settings};
 
 /// The settings of a run. All quorums are majorities of the acceptors.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 pub struct PaxosConfig {
     /// Whether the protocol is Multi-Paxos.
     #[serde(skip)]
+    #[setting(default = false)]
     pub(super) is_multi: bool,
     /// Time without a decision (Multi-Paxos: without a leader) until a proposer backs off.
+    #[setting(default = 150ms, positive)]
     pub timeout: Duration,
     /// Longest random wait before a proposer's next ballot. With 0, proposers can livelock.
+    #[setting(default = 150ms)]
     pub backoff: Duration,
     /// Single decree: proposers forward their values to the first proposer, and begin a ballot only
     /// after `timeout`.
+    #[setting(default = false)]
     pub distinguished_proposer: bool,
     /// Multi-Paxos: time between two heartbeats of the leader.
+    #[setting(default = 40ms, positive)]
     pub heartbeat_interval: Duration,
     /// Multi-Paxos: the number of slots after the last applied one that the leader may use (α).
+    #[setting(default = 16, range = 1..)]
     pub window: u32,
     /// Time until a client repeats its request at another server.
+    #[setting(default = ClientTimes::default().client_retry)]
     pub client_retry: Duration,
     /// Time until a client gives up; the outcome of its operation is then unknown.
+    #[setting(default = ClientTimes::default().client_give_up)]
     pub client_give_up: Duration,
 }
 
@@ -53,22 +61,6 @@ pub(super) const MULTI_SETTINGS: &[Setting] = &[
     Setting::one_of("client_give_up", &["400ms", "5s"]),
 ];
 
-impl Default for PaxosConfig {
-    fn default() -> Self {
-        let ClientTimes { client_retry, client_give_up } = ClientTimes::default();
-        Self {
-            is_multi: false,
-            timeout: Duration::millis(150),
-            backoff: Duration::millis(150),
-            distinguished_proposer: false,
-            heartbeat_interval: Duration::millis(40),
-            window: 16,
-            client_retry,
-            client_give_up,
-        }
-    }
-}
-
 impl PaxosConfig {
     pub(super) const fn client_times(&self) -> ClientTimes {
         ClientTimes { client_retry: self.client_retry, client_give_up: self.client_give_up }
@@ -80,13 +72,8 @@ impl PaxosConfig {
     }
 
     pub(super) fn check(&self) -> Result<(), String> {
-        let error = if self.timeout == Duration::ZERO {
-            "`timeout` must be greater than 0"
-        } else if self.heartbeat_interval == Duration::ZERO {
-            "`heartbeat_interval` must be greater than 0"
-        } else if self.window == 0 {
-            "`window` must be at least 1"
-        } else if self.is_multi && self.timeout <= self.heartbeat_interval {
+        self.check_ranges()?;
+        let error = if self.is_multi && self.timeout <= self.heartbeat_interval {
             "`timeout` must be longer than `heartbeat_interval`"
         } else if self.is_multi && self.distinguished_proposer {
             "`distinguished_proposer` requires the protocol `paxos`; `multi-paxos` elects a leader"

@@ -4,41 +4,54 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::{Duration, PerMillion};
 
-use crate::kit::{ClientSettings, ClientTimes, LeaseTerm};
+use crate::kit::{ClientSettings, ClientTimes, LeaseTerm, Settings};
 
 /// The settings of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 pub struct BackupConfig {
     /// The backups that must have a write before the primary acknowledges it. Default: `semi-sync`.
+    #[setting(default = Acknowledgment::SemiSync, random("async", "semi-sync", "full-sync"))]
     pub acknowledgment: Acknowledgment,
     /// With `semi-sync`, the number of backups that must have a write before it is acknowledged.
+    #[setting(default = 1, range = 1.., random("1", "2", "3"))]
     pub wait_count: u16,
     /// Whether reads return a write while it waits for backups. Default: `after-sync`.
+    #[setting(default = WaitPoint::AfterSync, random("after-sync", "after-commit"))]
     pub wait_point: WaitPoint,
     /// Time until the primary stops waiting: `semi-sync` falls back to `async`; with `full-sync`,
     /// the manager removes the late backups from the in-sync set. Unlimited if absent.
+    #[setting(positive, random("20ms", "400ms"))]
     pub ack_timeout: Option<Duration>,
     /// With `semi-sync`, the servers whose logs the manager compares in a failover. Default:
     /// `quorum`.
+    #[setting(default = Promotion::Quorum, random("quorum", "reachable"))]
     pub promotion: Promotion,
     /// How entries reach the backups. Default: `push`.
+    #[setting(default = Shipping::Push, random("push", "batch", "pull"))]
     pub shipping: Shipping,
     /// Time between two batches, polls or retransmissions, and between checks of `ack_timeout`.
+    #[setting(default = 100ms, positive, random("15ms", "200ms"))]
     pub shipping_interval: Duration,
     /// Whether the primary needs a lease. Otherwise it serves until it learns of a later epoch.
+    #[setting(default = true, random("true", "false"))]
     pub leases: bool,
     /// The term of a lease; without leases, the time without a heartbeat until a failover. Servers
     /// send three heartbeats per term.
+    #[setting(default = LeaseTerm::default().length, random("90ms", "1s"))]
     pub lease_term: Duration,
     /// Time until the primary repeats a renewal without a grant. If absent, it waits for its next
     /// heartbeat.
+    #[setting(positive, random("25ms", "80ms"))]
     pub renewal_retry: Option<Duration>,
     /// The largest assumed deviation of a clock from the true rate.
+    #[setting(default = LeaseTerm::default().drift_bound, random("0%", "25%"))]
     pub drift_bound: PerMillion,
     /// Time until a client repeats its request at another node.
+    #[setting(default = ClientTimes::default().client_retry, random("20ms", "300ms"))]
     pub client_retry: Duration,
     /// Time until a client gives up; the outcome of its operation is then unknown.
+    #[setting(default = ClientTimes::default().client_give_up, random("400ms", "5s"))]
     pub client_give_up: Duration,
 }
 
@@ -90,28 +103,6 @@ pub enum Shipping {
     Pull,
 }
 
-impl Default for BackupConfig {
-    fn default() -> Self {
-        let term = LeaseTerm::default();
-        let times = ClientTimes::default();
-        Self {
-            acknowledgment: Acknowledgment::SemiSync,
-            wait_count: 1,
-            wait_point: WaitPoint::AfterSync,
-            ack_timeout: None,
-            promotion: Promotion::Quorum,
-            shipping: Shipping::Push,
-            shipping_interval: Duration::millis(100),
-            leases: true,
-            lease_term: term.length,
-            renewal_retry: None,
-            drift_bound: term.drift_bound,
-            client_retry: times.client_retry,
-            client_give_up: times.client_give_up,
-        }
-    }
-}
-
 impl BackupConfig {
     pub(super) const fn client_times(&self) -> ClientTimes {
         ClientTimes { client_retry: self.client_retry, client_give_up: self.client_give_up }
@@ -138,18 +129,7 @@ impl BackupConfig {
     }
 
     pub(super) fn check(&self) -> Result<(), String> {
-        if self.wait_count == 0 {
-            return Err("`wait_count` must be at least 1".to_owned());
-        }
-        if self.shipping_interval == Duration::ZERO {
-            return Err("`shipping_interval` must be greater than 0".to_owned());
-        }
-        if self.ack_timeout == Some(Duration::ZERO) {
-            return Err("`ack_timeout` must be greater than 0".to_owned());
-        }
-        if self.renewal_retry == Some(Duration::ZERO) {
-            return Err("`renewal_retry` must be greater than 0".to_owned());
-        }
+        self.check_ranges()?;
         self.term().check().and_then(|()| self.client_times().check())
     }
 }

@@ -62,21 +62,7 @@ impl Protocol for PrimaryBackup {
     const MESSAGES: &'static [&'static str] = Message::KINDS;
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] = &["backup", "primary", "expired", "manager", "client"];
-    const SETTINGS: &'static [Setting] = &[
-        Setting::one_of("acknowledgment", &["async", "semi-sync", "full-sync"]),
-        Setting::one_of("wait_count", &["1", "2", "3"]),
-        Setting::one_of("wait_point", &["after-sync", "after-commit"]),
-        Setting::one_of("ack_timeout", &["20ms", "400ms"]),
-        Setting::one_of("promotion", &["quorum", "reachable"]),
-        Setting::one_of("shipping", &["push", "batch", "pull"]),
-        Setting::one_of("shipping_interval", &["15ms", "200ms"]),
-        Setting::one_of("leases", &["true", "false"]),
-        Setting::one_of("lease_term", &["90ms", "1s"]),
-        Setting::one_of("renewal_retry", &["25ms", "80ms"]),
-        Setting::one_of("drift_bound", &["0%", "25%"]),
-        Setting::one_of("client_retry", &["20ms", "300ms"]),
-        Setting::one_of("client_give_up", &["400ms", "5s"]),
-    ];
+    const SETTINGS: &'static [Setting] = BackupConfig::SETTINGS;
 
     fn invariants() -> Vec<Box<dyn Invariant<BackupNode>>> {
         invariants::all()

@@ -4,25 +4,32 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::Duration;
 
-use crate::kit::ClientTimes;
+use crate::kit::{ClientTimes, Settings};
 
 /// The settings of a run. The number of replicas, N, is that of the nodes.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 pub struct QuorumConfig {
     /// W: the number of replicas that must acknowledge a write; default: a majority.
+    #[setting(fixed = "changes what the store guarantees")]
     pub write_quorum: Option<u64>,
     /// R: the number of replicas that must reply to a read; default: a majority.
+    #[setting(fixed = "changes what the store guarantees")]
     pub read_quorum: Option<u64>,
     /// When a read returns. Default: `plain`.
+    #[setting(fixed = "changes what the store guarantees")]
     pub reads: Reads,
     /// How a write gets its version. Default: `read`.
+    #[setting(fixed = "changes what the store guarantees")]
     pub versions: Versions,
     /// Whether a client sends the latest version to replicas that replied with an older one.
+    #[setting(default = false, random("true", "false"))]
     pub read_repair: bool,
     /// Time until a client repeats its request to the replicas that have not replied.
+    #[setting(default = ClientTimes::default().client_retry, random("20ms", "300ms"))]
     pub client_retry: Duration,
     /// Time until a client gives up; the outcome of its operation is then unknown.
+    #[setting(default = ClientTimes::default().client_give_up, random("400ms", "5s"))]
     pub client_give_up: Duration,
 }
 
@@ -55,21 +62,6 @@ pub enum Versions {
     Counted,
     /// The client uses its clock: the last writer wins.
     Clock,
-}
-
-impl Default for QuorumConfig {
-    fn default() -> Self {
-        let times = ClientTimes::default();
-        Self {
-            write_quorum: None,
-            read_quorum: None,
-            reads: Reads::default(),
-            versions: Versions::default(),
-            read_repair: false,
-            client_retry: times.client_retry,
-            client_give_up: times.client_give_up,
-        }
-    }
 }
 
 /// The sizes of quorums.

@@ -82,15 +82,7 @@ impl Protocol for Quorum {
     const MESSAGES: &'static [&'static str] = Message::KINDS;
     const TIMERS: &'static [&'static str] = ClientTimer::NAMES;
     const ROLES: &'static [&'static str] = &["replica", "client"];
-    const SETTINGS: &'static [Setting] = &[
-        Setting::fixed("write_quorum", "changes what the store guarantees"),
-        Setting::fixed("read_quorum", "changes what the store guarantees"),
-        Setting::fixed("reads", "changes what the store guarantees"),
-        Setting::fixed("versions", "changes what the store guarantees"),
-        Setting::one_of("read_repair", &["true", "false"]),
-        Setting::one_of("client_retry", &["20ms", "300ms"]),
-        Setting::one_of("client_give_up", &["400ms", "5s"]),
-    ];
+    const SETTINGS: &'static [Setting] = QuorumConfig::SETTINGS;
 
     fn invariants() -> Vec<Box<dyn Invariant<QuorumNode>>> {
         invariants::all()

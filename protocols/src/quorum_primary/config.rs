@@ -4,34 +4,26 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::{Duration, Span};
 
-use crate::kit::ClientTimes;
+use crate::kit::{ClientTimes, Settings};
 
 /// The settings of a run. All quorums are majorities.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 #[schemars(rename = "QuorumPrimaryConfig")]
 pub struct PrimaryConfig {
     /// Shortest time without a message from the primary until a server tries to replace it. The
     /// longest is twice as long, so that servers rarely try at the same time.
+    #[setting(default = 150ms, random("100ms", "600ms"))]
     pub takeover_timeout: Duration,
     /// Time between two messages of the primary.
+    #[setting(default = 40ms, positive, random("10ms", "90ms"))]
     pub heartbeat_interval: Duration,
     /// Time until a client repeats its request at another server.
+    #[setting(default = ClientTimes::default().client_retry, random("20ms", "300ms"))]
     pub client_retry: Duration,
     /// Time until a client gives up; the outcome of its operation is then unknown.
+    #[setting(default = ClientTimes::default().client_give_up, random("400ms", "5s"))]
     pub client_give_up: Duration,
-}
-
-impl Default for PrimaryConfig {
-    fn default() -> Self {
-        let times = ClientTimes::default();
-        Self {
-            takeover_timeout: Duration::millis(150),
-            heartbeat_interval: Duration::millis(40),
-            client_retry: times.client_retry,
-            client_give_up: times.client_give_up,
-        }
-    }
 }
 
 impl PrimaryConfig {
@@ -49,9 +41,7 @@ impl PrimaryConfig {
 
     /// Checks the settings. An error names the field and the accepted values.
     pub(super) fn check(&self) -> Result<(), String> {
-        if self.heartbeat_interval == Duration::ZERO {
-            return Err("`heartbeat_interval` must be greater than 0".to_owned());
-        }
+        self.check_ranges()?;
         if self.takeover_timeout <= self.heartbeat_interval {
             return Err("`takeover_timeout` must be longer than `heartbeat_interval`".to_owned());
         }

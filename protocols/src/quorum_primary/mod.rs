@@ -103,12 +103,7 @@ impl Protocol for QuorumPrimary {
     const MESSAGES: &'static [&'static str] = Message::KINDS;
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] = &["replica", "candidate", "primary", "client"];
-    const SETTINGS: &'static [Setting] = &[
-        Setting::one_of("takeover_timeout", &["100ms", "600ms"]),
-        Setting::one_of("heartbeat_interval", &["10ms", "90ms"]),
-        Setting::one_of("client_retry", &["20ms", "300ms"]),
-        Setting::one_of("client_give_up", &["400ms", "5s"]),
-    ];
+    const SETTINGS: &'static [Setting] = PrimaryConfig::SETTINGS;
 
     fn invariants() -> Vec<Box<dyn Invariant<PrimaryNode>>> {
         invariants::all()

@@ -7,8 +7,10 @@ use sim_engine::{Duration, Spelling, Spellings, Unit};
 pub(super) const ETCD: Spellings = Spellings::new(
     "etcd",
     &[
-        Spelling::new("heartbeat-interval", "heartbeat_interval", Unit::Custom(heartbeat)),
-        Spelling::new("election-timeout", "election_timeout", Unit::Custom(election_timeout)),
+        Spelling::new("heartbeat-interval", "heartbeat_interval", Unit::Custom(heartbeat))
+            .assuming("100"),
+        Spelling::new("election-timeout", "election_timeout", Unit::Custom(election_timeout))
+            .assuming("1000"),
         Spelling::new("pre-vote", "pre_vote", Unit::YesNo),
         Spelling::new("check-quorum", "check_quorum", Unit::YesNo),
         Spelling::new("snapshot-count", "compact_after", Unit::Number),

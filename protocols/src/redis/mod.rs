@@ -237,7 +237,7 @@ impl Protocol for RedisReplication {
     const TIMERS: &'static [&'static str] = Timer::NAMES;
     const RECORDED: &'static [Recorded] = &[recorded::REPLICATION];
     const ROLES: &'static [&'static str] = &["master", "replica", "syncing", "loading", "client"];
-    const SETTINGS: &'static [sim_engine::Setting] = random::SETTINGS;
+    const SETTINGS: &'static [sim_engine::Setting] = RedisConfig::SETTINGS;
     const INCIDENTS: &'static [&'static str] = random::INCIDENTS;
     const SPELLINGS: sim_engine::Spellings = spellings::REDIS;
     const KEEPS_ADDRESSES: bool = true;

@@ -4,34 +4,54 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::{Duration, Key};
 
-use crate::kit::{ClientTimes, check_count, check_interval};
+use crate::kit::{ClientTimes, Settings};
 
 /// The settings of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 pub struct ShardingConfig {
     /// How keys are assigned to servers. Default: `ring`.
+    #[setting(default = Scheme::Ring)]
+    #[setting(random(
+        "modulo",
+        "buckets",
+        "slots",
+        "ring",
+        "ring-predecessor",
+        "ranges",
+        "chunks"
+    ))]
     pub scheme: Scheme,
     /// The number of keys at the start: `k1`, `k2` and so on, without values.
+    #[setting(default = 0, random("0", "60"))]
     pub keys: u16,
     /// Whether the hash of a key is its number, as in a textbook: 7 for `k7`.
+    #[setting(default = false, random("true", "false"))]
     pub identity_hash: bool,
     /// The number of copies of each key. With more than one, the store is read-only.
+    #[setting(default = 1, range = 1..=9, random("1", "2", "3"))]
     pub replicas: u16,
     /// The number of virtual buckets, or of replica groups of chunks.
+    #[setting(default = 1_024, range = 1..=16_384, random("1", "7", "256"))]
     pub buckets: u16,
     /// The number of positions of each server on a ring.
+    #[setting(default = 1, range = 1..=1_000, random("1", "20"))]
     pub virtual_nodes: u16,
     /// A range with more keys is split at its median.
+    #[setting(default = 64, range = 1..=u16::MAX, random("1", "8"))]
     pub split_size: u16,
     /// Time to copy one key; a server then sends one and receives one at a time. If absent, all
     /// keys for a server travel in one message.
+    #[setting(positive, random("1ms", "20ms"))]
     pub copy_time: Option<Duration>,
     /// Time until an unacknowledged map or transfer is sent again.
+    #[setting(default = 100ms, positive, random("20ms", "300ms"))]
     pub resend_after: Duration,
     /// Time until a client fetches the map and repeats its request.
+    #[setting(default = ClientTimes::default().client_retry, random("20ms", "300ms"))]
     pub client_retry: Duration,
     /// Time until a client gives up; the outcome of its operation is then unknown.
+    #[setting(default = ClientTimes::default().client_give_up, random("400ms", "5s"))]
     pub client_give_up: Duration,
 }
 
@@ -56,25 +76,6 @@ pub enum Scheme {
     Chunks,
 }
 
-impl Default for ShardingConfig {
-    fn default() -> Self {
-        let ClientTimes { client_retry, client_give_up } = ClientTimes::default();
-        Self {
-            scheme: Scheme::Ring,
-            keys: 0,
-            identity_hash: false,
-            replicas: 1,
-            buckets: 1_024,
-            virtual_nodes: 1,
-            split_size: 64,
-            copy_time: None,
-            resend_after: Duration::millis(100),
-            client_retry,
-            client_give_up,
-        }
-    }
-}
-
 impl ShardingConfig {
     pub(super) const fn client_times(&self) -> ClientTimes {
         ClientTimes { client_retry: self.client_retry, client_give_up: self.client_give_up }
@@ -85,12 +86,7 @@ impl ShardingConfig {
     }
 
     pub(super) fn check(&self) -> Result<(), String> {
-        check_count("replicas", self.replicas, 9)?;
-        check_count("buckets", self.buckets, 16_384)?;
-        check_count("virtual_nodes", self.virtual_nodes, 1_000)?;
-        check_count("split_size", self.split_size, u16::MAX)?;
-        check_interval("copy_time", self.copy_time)?;
-        check_interval("resend_after", self.resend_after)?;
+        self.check_ranges()?;
         self.client_times().check()
     }
 

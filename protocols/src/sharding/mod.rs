@@ -76,22 +76,7 @@ impl Protocol for Sharding {
     const MESSAGES: &'static [&'static str] = Message::KINDS;
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] = &["coordinator", "server", "sending", "client"];
-    const SETTINGS: &'static [Setting] = &[
-        Setting::one_of(
-            "scheme",
-            &["modulo", "buckets", "slots", "ring", "ring-predecessor", "ranges", "chunks"],
-        ),
-        Setting::one_of("keys", &["0", "60"]),
-        Setting::one_of("identity_hash", &["true", "false"]),
-        Setting::one_of("replicas", &["1", "2", "3"]),
-        Setting::one_of("buckets", &["1", "7", "256"]),
-        Setting::one_of("virtual_nodes", &["1", "20"]),
-        Setting::one_of("split_size", &["1", "8"]),
-        Setting::one_of("copy_time", &["1ms", "20ms"]),
-        Setting::one_of("resend_after", &["20ms", "300ms"]),
-        Setting::one_of("client_retry", &["20ms", "300ms"]),
-        Setting::one_of("client_give_up", &["400ms", "5s"]),
-    ];
+    const SETTINGS: &'static [Setting] = ShardingConfig::SETTINGS;
     // The omitted faults would have no effect.
     const SURVIVES: &'static [&'static str] =
         &without::<18>(SURVIVED, &["torn-write", "clock-offset", "clock-step"]);

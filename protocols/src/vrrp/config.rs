@@ -2,9 +2,9 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_engine::{Duration, NodeId, NodeList, SetupError, SetupPart};
+use sim_engine::{Duration, NodeId, NodeList, SetupError, SetupPart, Spellings};
 
-use crate::kit::ClientTimes;
+use crate::kit::{ClientTimes, Settings};
 
 /// The priority of the router that owns the address. It ignores weights and `nopreempt`.
 pub(super) const OWNER: u8 = 255;
@@ -12,75 +12,84 @@ pub(super) const OWNER: u8 = 255;
 pub(super) const RESIGNS: u8 = 0;
 
 /// The settings of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct VrrpConfig {
     /// The version of VRRP, 2 or 3. Version 3 allows intervals below a second, and scales the skew
     /// with the interval.
+    #[setting(default = 2, random("2", "3"))]
+    #[spelling("vrrp_version", Number)]
     pub vrrp_version: u8,
     /// The time between two adverts of a master.
+    #[setting(default = 1s, random("200ms", "1s", "2s"))]
+    #[spelling("advert_int", Seconds)]
     pub advert_int: Duration,
     /// Whether a backup leaves the address to a master with a lower priority.
+    #[setting(default = false, random("true", "false"))]
+    #[spelling("nopreempt", YesNo)]
     pub nopreempt: bool,
     /// The time for which a backup accepts a master with a lower priority.
+    #[setting(default = 0s, range = ..=1000s, random("0s", "3s"))]
+    #[spelling("preempt_delay", Seconds)]
     pub preempt_delay: Duration,
     /// Whether a master sends a last advert when it yields, so that the winner repeats its
     /// gratuitous ARPs.
+    #[setting(default = false, random("true", "false"))]
+    #[spelling("higher_prio_send_advert", YesNo)]
     pub higher_prio_send_advert: bool,
     /// The number of gratuitous ARPs in a burst.
+    #[setting(default = 5, range = 1..=20, random("1", "5"))]
+    #[spelling("garp_master_repeat", Number)]
     pub garp_master_repeat: u8,
     /// The time until a master sends its second burst; 0 for none.
+    #[setting(default = 5s, random("0s", "5s"))]
+    #[spelling("garp_master_delay", Seconds)]
     pub garp_master_delay: Duration,
     /// The script with which each router checks its service; default: none.
+    #[setting(random(
+        "null",
+        r#"{"weight": 0}"#,
+        r#"{"weight": -60, "fall": 2, "rise": 3}"#,
+        r#"{"weight": 120, "interval": "2s"}"#
+    ))]
+    #[setting(options = TrackScript::OPTIONS)]
     pub track_script: Option<TrackScript>,
     /// A client trusts a confirmed ARP entry for a random time between half and one and a half
     /// times this, as in Linux.
+    #[setting(default = 30s, range = 100ms..=3600s, random("2s", "10s"))]
     pub base_reachable_time: Duration,
     /// Time until a client repeats its request.
+    #[setting(default = 500ms, random("200ms", "1s"))]
     pub client_retry: Duration,
     /// Time until a client gives up; the outcome of its operation is then unknown.
+    #[setting(default = 2s, random("1s", "5s"))]
     pub client_give_up: Duration,
 }
 
 /// A script that succeeds while the service of its router works.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
+#[setting(group = "track_script")]
 pub struct TrackScript {
     /// The time between two runs.
+    #[setting(default = 1s, range = 10ms..=3600s)]
+    #[spelling("interval", Seconds)]
     pub interval: Duration,
     /// The number of failures in a row after which the script counts as failed.
+    #[setting(default = 1, range = 1..)]
+    #[spelling("fall", Number)]
     pub fall: u8,
     /// The number of successes in a row after which it counts as succeeded.
+    #[setting(default = 1, range = 1..)]
+    #[spelling("rise", Number)]
     pub rise: u8,
     /// A negative weight is added to the priority while the script fails, a positive one while it
     /// succeeds. With 0, a failure puts the router into the state `fault`.
+    #[setting(default = 0, range = -253..=253)]
+    #[spelling("weight", Custom(weight))]
     pub weight: i16,
-}
-
-impl Default for VrrpConfig {
-    fn default() -> Self {
-        Self {
-            vrrp_version: 2,
-            advert_int: Duration::secs(1),
-            nopreempt: false,
-            preempt_delay: Duration::ZERO,
-            higher_prio_send_advert: false,
-            garp_master_repeat: 5,
-            garp_master_delay: Duration::secs(5),
-            track_script: None,
-            base_reachable_time: Duration::secs(30),
-            client_retry: Duration::millis(500),
-            client_give_up: Duration::secs(2),
-        }
-    }
-}
-
-impl Default for TrackScript {
-    fn default() -> Self {
-        Self { interval: Duration::secs(1), fall: 1, rise: 1, weight: 0 }
-    }
 }
 
 impl VrrpConfig {
@@ -121,20 +130,12 @@ impl VrrpConfig {
 
     pub(super) fn check(&self) -> Result<(), String> {
         self.check_interval()?;
-        let rules = [
-            (self.preempt_delay <= Duration::secs(1_000), "`preempt_delay` must be at most 1000s"),
-            (
-                !self.nopreempt || self.preempt_delay == Duration::ZERO,
-                "`preempt_delay` has no effect with `nopreempt`; remove one of them",
-            ),
-            ((1..=20).contains(&self.garp_master_repeat), "`garp_master_repeat` must be 1 to 20"),
-            (
-                (Duration::millis(100)..=Duration::secs(3_600)).contains(&self.base_reachable_time),
-                "`base_reachable_time` must be between 100ms and 3600s",
-            ),
-        ];
-        first_broken(&rules)?;
-        self.track_script.map_or(Ok(()), TrackScript::check)?;
+        self.check_ranges()?;
+        if self.nopreempt && self.preempt_delay > Duration::ZERO {
+            let rule = "`preempt_delay` has no effect with `nopreempt`; remove one of them";
+            return Err(rule.to_owned());
+        }
+        self.track_script.as_ref().map_or(Ok(()), TrackScript::check_ranges)?;
         self.client_times().check()
     }
 
@@ -155,27 +156,29 @@ impl VrrpConfig {
         };
         let is_whole = self.advert_int.as_nanos().is_multiple_of(unit.as_nanos());
         let fits = (unit..=unit.times(units_max)).contains(&self.advert_int);
-        first_broken(&[(is_whole && fits, rule)])
+        if is_whole && fits { Ok(()) } else { Err(rule.to_owned()) }
     }
 }
 
-impl TrackScript {
-    fn check(self) -> Result<(), String> {
-        first_broken(&[
-            (
-                (Duration::millis(10)..=Duration::secs(3_600)).contains(&self.interval),
-                "`track_script.interval` must be between 10ms and 3600s",
-            ),
-            (self.fall > 0, "`track_script.fall` must be at least 1"),
-            (self.rise > 0, "`track_script.rise` must be at least 1"),
-            ((-253..=253).contains(&self.weight), "`track_script.weight` must be -253 to 253"),
-        ])
-    }
-}
+/// The options of `keepalived.conf`.
+pub(super) const SPELLINGS: Spellings = Spellings::new(
+    "keepalived",
+    VrrpConfig::OPTIONS,
+    &[
+        "state",
+        "virtual_router_id",
+        "garp_master_refresh",
+        "lower_prio_no_advert",
+        "unicast_peer",
+        "use_vmac",
+        "track_interface",
+        "authentication",
+    ],
+);
 
-fn first_broken(rules: &[(bool, &str)]) -> Result<(), String> {
-    let broken = rules.iter().find(|(holds, _)| !holds);
-    broken.map_or(Ok(()), |(_, rule)| Err((*rule).to_owned()))
+fn weight(text: &str) -> Result<Vec<(&'static str, serde_json::Value)>, &'static str> {
+    let weight: i16 = text.parse().or(Err("a whole number from -253 to 253"))?;
+    Ok(vec![("track_script.weight", weight.into())])
 }
 
 /// The role of a node.

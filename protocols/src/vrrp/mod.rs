@@ -62,28 +62,8 @@ impl Protocol for Vrrp {
     const ROLES: &'static [&'static str] =
         &["master", "backup", "fault", "stopped", "leftover", "client"];
     const RECORDED: &'static [Recorded] = &[recorded::KEEPALIVED];
-    const SPELLINGS: Spellings = recorded::SPELLINGS;
-    const SETTINGS: &'static [Setting] = &[
-        Setting::one_of("vrrp_version", &["2", "3"]),
-        Setting::one_of("advert_int", &["200ms", "1s", "2s"]),
-        Setting::one_of("nopreempt", &["true", "false"]),
-        Setting::one_of("preempt_delay", &["0s", "3s"]),
-        Setting::one_of("higher_prio_send_advert", &["true", "false"]),
-        Setting::one_of("garp_master_repeat", &["1", "5"]),
-        Setting::one_of("garp_master_delay", &["0s", "5s"]),
-        Setting::one_of(
-            "track_script",
-            &[
-                "null",
-                r#"{"weight": 0}"#,
-                r#"{"weight": -60, "fall": 2, "rise": 3}"#,
-                r#"{"weight": 120, "interval": "2s"}"#,
-            ],
-        ),
-        Setting::one_of("base_reachable_time", &["2s", "10s"]),
-        Setting::one_of("client_retry", &["200ms", "1s"]),
-        Setting::one_of("client_give_up", &["1s", "5s"]),
-    ];
+    const SPELLINGS: Spellings = config::SPELLINGS;
+    const SETTINGS: &'static [Setting] = VrrpConfig::SETTINGS;
     /// Routers have no disks.
     const SURVIVES: &'static [&'static str] = &[
         "partition",

@@ -53,7 +53,6 @@ mod recorded;
 mod roles;
 mod script;
 mod server;
-mod spellings;
 mod state;
 mod topics;
 mod waits;
@@ -170,25 +169,8 @@ impl Protocol for Zab {
         &["looking", "discovery", "synchronization", "leader", "follower", "observer", "client"];
 
     const RECORDED: &'static [Recorded] = &[recorded::ZOOKEEPER];
-    const SPELLINGS: sim_engine::Spellings = spellings::ZOOKEEPER;
-    const SETTINGS: &'static [Setting] = &[
-        Setting::one_of("tick_time", &["50ms", "200ms"]),
-        Setting::one_of("init_limit", &["5", "10"]),
-        Setting::one_of("sync_limit", &["2", "5"]),
-        Setting::one_of("finalize_wait", &["50ms", "200ms"]),
-        Setting::fixed("vote_delay", "a limit of queues that only reorders votes"),
-        Setting::fixed("listen_delay", "models the speed of a real process, as `slow-cpu` does"),
-        Setting::one_of("sync_policy", &["zk38", "zk34"]),
-        Setting::one_of("diff_from_disk", &["true", "false"]),
-        Setting::one_of("commit_log_count", &["1", "5", "500"]),
-        Setting::one_of("snap_count", &["2", "10", "1000"]),
-        Setting::fixed("initial_counter", "for tests of the overflow"),
-        Setting::one_of("session_timeout", &["400ms", "2s"]),
-        Setting::one_of("min_session_timeout", &["100ms", "800ms"]),
-        Setting::one_of("max_session_timeout", &["800ms", "5s"]),
-        Setting::one_of("client_backoff", &["100ms", "1s"]),
-        Setting::one_of("client_give_up", &["400ms", "5s"]),
-    ];
+    const SPELLINGS: sim_engine::Spellings = config::SPELLINGS;
+    const SETTINGS: &'static [Setting] = ZabConfig::SETTINGS;
 
     fn invariants() -> Vec<Box<dyn Invariant<ZabNode>>> {
         invariants::all()

@@ -116,7 +116,7 @@ impl Protocol for ZookeeperRegistry {
     const TIMERS: &'static [&'static str] = Zab::TIMERS;
     const ROLES: &'static [&'static str] = &joined::<{ count(ROLES) }>(ROLES);
     const SPELLINGS: Spellings = config::SPELLINGS;
-    const SETTINGS: &'static [Setting] = config::SETTINGS;
+    const SETTINGS: &'static [Setting] = ZookeeperRegistryConfig::SETTINGS;
     const INCIDENTS: &'static [&'static str] = registry::INCIDENTS;
 
     fn invariants() -> Vec<Box<dyn Invariant<RegistryNode>>> {
@@ -124,7 +124,7 @@ impl Protocol for ZookeeperRegistry {
     }
 
     fn check(config: &ZookeeperRegistryConfig) -> Result<(), String> {
-        config.check()
+        config.check_ranges()
     }
 
     fn check_nodes(

@@ -1,8 +1,9 @@
-//! The derive macros of facts, messages and timers.
+//! The derive macros of facts, messages, timers and settings.
 
 use protocols::kit::{self, ClientTimers};
 use sim_engine::{
-    Caption, Detail, Fact as _, Mark, NodeId, Payload, Timer as _, TimerSlot, Topics,
+    Caption, Detail, Duration, Fact as _, Mark, NodeId, Payload, Setting, Timer as _, TimerSlot,
+    Topics,
 };
 
 const ELECTIONS: Topics = Topics::one(0);
@@ -101,4 +102,62 @@ fn timers_have_slots_and_names() {
     assert_eq!(Alarm::named("resend"), Some(Alarm::Resend(0)));
     assert_eq!((Alarm::named("retry"), Alarm::named("other")), (Some(Alarm::RETRY), None));
     assert_eq!(Alarm::Election.name(), "election");
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, kit::Settings)]
+struct Config {
+    #[setting(default = 2s, range = 10ms..=60s, random("50ms", "1s"))]
+    #[spelling("tickTime", Millis, assumed)]
+    #[spelling("tick-seconds", Seconds, assumed = "3")]
+    tick: Duration,
+    #[setting(positive, fixed = "it is a limit")]
+    limit: Option<u16>,
+    #[setting(random("{}"), drawn_before = limit, options = Probe::OPTIONS)]
+    probe: Probe,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, kit::Settings)]
+#[setting(group = "probe", errors_name_options)]
+struct Probe {
+    #[setting(default = 3, range = 1..)]
+    #[spelling("probe-retries", Number, assumed)]
+    retries: u8,
+    #[setting(default = 150ms, range = ..=1s)]
+    timeout: Duration,
+}
+
+#[test]
+fn settings_have_defaults_and_tables() {
+    let probe = Probe { retries: 3, timeout: Duration::millis(150) };
+    assert_eq!(Config::default(), Config { tick: Duration::secs(2), limit: None, probe });
+    let drawn = [
+        Setting::one_of("tick", &["50ms", "1s"]),
+        Setting::one_of("probe", &["{}"]),
+        Setting::fixed("limit", "it is a limit"),
+    ];
+    assert_eq!(Config::SETTINGS, drawn);
+    let options = Config::OPTIONS.iter().map(|known| (known.option, known.setting, known.assumed));
+    let expected = [
+        ("tickTime", "tick", Some("2000")),
+        ("tick-seconds", "tick", Some("3")),
+        ("probe-retries", "probe.retries", Some("3")),
+    ];
+    assert_eq!(options.collect::<Vec<_>>(), expected);
+}
+
+#[test]
+fn settings_outside_of_their_ranges_are_rejected() {
+    let usual = Config::default();
+    assert_eq!(usual.check_ranges(), Ok(()));
+    assert_eq!(Config { tick: Duration::secs(60), ..usual }.check_ranges(), Ok(()));
+
+    let tick = Duration::millis(9);
+    let error = Config { tick, ..usual }.check_ranges().unwrap_err();
+    assert_eq!(error, format!("`tick` must be between 10ms and 60s; found {tick}"));
+    let error = Config { limit: Some(0), ..usual }.check_ranges().unwrap_err();
+    assert_eq!(error, "`limit` must be greater than 0");
+    let error = Probe { retries: 0, ..usual.probe }.check_ranges().unwrap_err();
+    assert_eq!(error, "`probe-retries` must be at least 1");
+    let error = Probe { timeout: Duration::secs(2), ..usual.probe }.check_ranges().unwrap_err();
+    assert_eq!(error, "`probe.timeout` must be at most 1s");
 }

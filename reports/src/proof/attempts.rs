@@ -3,34 +3,26 @@
 use sim_engine::{EventKind, NodeId, TraceEvent};
 
 use super::claim::{Claim, Side};
-use super::index::Index;
+use super::index::{Index, is_decision};
 use super::paths::{Depth, Paths, is_loss, receiver};
 
-/// The node that waits: that of a witness, the first one that the violation names, or else the
-/// server that has tried last.
+/// The operation that is awaited, or else the state of the first node that the violation names, or
+/// else the last decision of any server. The last decisions show how far the system has come.
 pub(super) fn claim<'t>(index: &Index<'t>, violated: &'t TraceEvent) -> Claim<'t> {
-    let of_witnesses = Claim::of(index, violated).sides.into_iter().next();
-    let is_awaited = |side: &Side<'t>| index.operation(side.event).is_some();
-    let named = || named_node(index, violated);
-    let side = match of_witnesses {
-        Some(side) if is_awaited(&side) || named().is_none_or(|node| node == side.node) => {
-            Some(side)
-        }
-        _ => named().or_else(|| last_active(index)).and_then(|node| as_it_stands(index, node)),
+    const DECISIONS_MAX: usize = 3;
+    let mut of_witnesses = Claim::of(index, violated).sides.into_iter();
+    let awaited = of_witnesses.find(|side| index.operation(side.event).is_some());
+    let named = index.named_nodes(violated).first().copied();
+    let is_about = |event: &&TraceEvent| {
+        event.node.is_some_and(|node| !index.is_client(node) && named.is_none_or(|own| own == node))
     };
-    Claim { sides: Vec::from_iter(side), others: Vec::new() }
-}
-
-fn named_node(index: &Index<'_>, violated: &TraceEvent) -> Option<NodeId> {
-    let EventKind::Violated { why, .. } = &violated.what else { return None };
-    let mut words = why.split([' ', ',', ':', ';']);
-    words.find_map(|word| index.trace.node_list.find(word))
-}
-
-fn last_active(index: &Index<'_>) -> Option<NodeId> {
-    let is_of_server = |event: &&&TraceEvent| event.node.is_some_and(|node| !index.is_client(node));
-    let of_servers = || index.events.iter().rev().filter(is_of_server);
-    of_servers().find(|event| is_attempt(event)).or_else(|| of_servers().next())?.node
+    let latest_first = || index.events.iter().rev().copied().filter(is_about);
+    let mut others: Vec<&TraceEvent> =
+        latest_first().filter(|event| is_decision(event)).take(DECISIONS_MAX).collect();
+    others.reverse();
+    let last_active = || others.last().copied().or_else(|| latest_first().next())?.node;
+    let side = awaited.or_else(|| as_it_stands(index, named.or_else(last_active)?));
+    Claim { sides: Vec::from_iter(side), others }
 }
 
 /// A node with its last change of state.
@@ -53,7 +45,7 @@ const fn is_attempt(event: &TraceEvent) -> bool {
 
 /// The last exchange that the waiting node has begun, and the last one that another has.
 pub(super) fn paths<'t>(index: &Index<'t>, claim: &Claim<'t>, depth: Depth) -> Paths<'t> {
-    let mut paths = Paths::of(index, claim, Depth { hops: depth.hops.min(1), ..depth });
+    let mut paths = Paths::of_events(index, claim, depth);
     let Some(Side { node, event, .. }) = claim.sides.first() else { return paths };
     let since = index.operation(event).map_or(event.id, |call| call.invoked.id);
     let messages = || {
@@ -64,7 +56,9 @@ pub(super) fn paths<'t>(index: &Index<'t>, claim: &Claim<'t>, depth: Depth) -> P
     let last = |is_wanted: &dyn Fn(&TraceEvent) -> bool| {
         let wanted = || messages().filter(|sent| is_wanted(sent));
         let recent = wanted().take_while(|sent| sent.id > since).find(|sent| is_attempt(sent));
-        recent.or_else(|| wanted().next())
+        // Heartbeats say something only of a node that has not decided anything.
+        let is_idle = claim.others.is_empty() || index.is_client(*node);
+        recent.or_else(|| wanted().next().filter(|_| is_idle))
     };
     let own = last(&|sent| sent.node == Some(*node));
     let of_other = last(&|sent| receiver(sent) == Some(*node) && !index.is_client(*node));

@@ -5,7 +5,7 @@ use sim_engine::{
     TraceEvent,
 };
 
-use super::index::{Call, Index, Write, is_input, written};
+use super::index::{Call, Index, Write, is_decision, is_input, key_of, written};
 use crate::report::shows_at;
 
 /// One side of a contradiction.
@@ -24,7 +24,7 @@ pub(crate) struct Side<'t> {
 pub(super) struct Claim<'t> {
     /// One or two; the violation is complete with the last one.
     pub(super) sides: Vec<Side<'t>>,
-    /// The other witnesses.
+    /// The other witnesses, and what the sides rest on; the most important last.
     pub(super) others: Vec<&'t TraceEvent>,
 }
 
@@ -74,9 +74,44 @@ impl<'t> Claim<'t> {
             let first = others.first().copied().filter(|_| others.len() > 1);
             sides.extend(first.into_iter().chain(last).filter_map(|event| Side::of(index, event)));
         }
+        let mut others = [context(index, violated, &sides), others].concat();
         others.retain(|event| sides.iter().all(|side| side.event.id != event.id));
         Self { sides, others }
     }
+}
+
+/// What an invariant with one side compares it with: the previous update of the key of an operation,
+/// or else the last decision of the node. Each other node that it names has its last step, too.
+fn context<'t>(
+    index: &Index<'t>,
+    violated: &TraceEvent,
+    sides: &[Side<'t>],
+) -> Vec<&'t TraceEvent> {
+    let Some(last) = sides.last() else { return Vec::new() };
+    let step = index.step_of(last.event).id;
+    let earlier = || index.back_from(step).filter(move |event| event.id < step);
+    let is_telling = |event: &&TraceEvent| {
+        is_decision(event) || matches!(event.what, EventKind::StateChanged(_))
+    };
+    let latest = |node| earlier().filter(|event| event.node == Some(node)).find(is_telling);
+    let mut named = index.named_nodes(violated);
+    named.retain(|node| !index.is_client(*node) && sides.iter().all(|side| side.node != *node));
+    let mut events: Vec<&TraceEvent> = named.into_iter().take(2).filter_map(latest).collect();
+    let own = match index.operation(last.event) {
+        _ if sides.len() > 1 => None,
+        Some(call) => {
+            let is_rival = |event: &&TraceEvent| {
+                matches!(&event.what, EventKind::Invoked { op, operation } if *op != call.op
+                    && !matches!(operation, Operation::Read { .. })
+                    && key_of(operation) == key_of(call.operation))
+            };
+            let rival = earlier().find(is_rival).and_then(|invoked| index.operation(invoked));
+            rival.map(|rival| rival.finished.unwrap_or(rival.invoked))
+        }
+        None => latest(last.node),
+    };
+    events.extend(own);
+    events
 }
 
 impl<'t> Side<'t> {
@@ -105,7 +140,8 @@ impl<'t> Side<'t> {
         let is_fault = matches!(event.what, EventKind::Crashed { .. } | EventKind::Started { .. });
         let told = facts.max_by_key(|(weight, _)| *weight).filter(|_| !is_fault);
         let told = told.map_or(event, |(_, fact)| fact);
-        let value = index.predicate(told).unwrap_or_else(|| "takes a step".to_owned());
+        let value = index.caption(told).or_else(|| index.predicate(told));
+        let value = value.unwrap_or_else(|| "takes a step".to_owned());
         Some(Self { node, event, value, write: None })
     }
 }

@@ -141,8 +141,10 @@ fn divergence(own: &Trace, twin: &Trace) -> Option<(EventId, String)> {
     let (_, id) = indexes.iter().filter_map(step).min()?;
     let step = indexes[0].get(id)?;
     let name = indexes[0].name(step.node?);
-    let [with, without] =
-        [[0, 1], [1, 0]].map(|[one, other]| surplus(&indexes[one], &indexes[other], id));
+    let [with, without] = [[0, 1], [1, 0]].map(|[one, other]| {
+        let lacked = |compares| surplus(&indexes[one], &indexes[other], id, compares);
+        lacked(Compares::Labels).or_else(|| lacked(Compares::Fields))
+    });
     let clauses = match (with, without) {
         (Some(with), Some(without)) if with != without => {
             format!("{name} {with}; without it, {name} {without}")
@@ -164,17 +166,38 @@ fn divergence(own: &Trace, twin: &Trace) -> Option<(EventId, String)> {
     Some((id, clauses))
 }
 
+/// What makes two messages differ.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Compares {
+    Labels,
+    Fields,
+}
+
 /// The most telling effect of a step that the other run lacks.
-fn surplus(index: &Index<'_>, other: &Index<'_>, step: EventId) -> Option<String> {
+fn surplus(
+    index: &Index<'_>,
+    other: &Index<'_>,
+    step: EventId,
+    compares: Compares,
+) -> Option<String> {
     let effects = |index: &Index<'_>| -> Vec<(u8, String, Option<String>)> {
         let all = index.get(step).into_iter().flat_map(|step| index.effects(step));
         let described = all.filter_map(|effect| {
             let rank = match effect.what {
-                EventKind::Sent { routine: false, .. } | EventKind::Written { .. } => 0,
-                EventKind::TimerSet { .. } => 2,
-                _ => 1,
+                EventKind::Sent { routine: false, .. } => 0,
+                EventKind::Fact(_) => 1,
+                EventKind::TimerSet { .. } => 3,
+                _ => 2,
             };
-            Some((rank, index.predicate(effect)?, index.trace.fields(effect.id).map(str::to_owned)))
+            Some((
+                rank,
+                index.predicate(effect)?,
+                index
+                    .trace
+                    .fields(effect.id)
+                    .filter(|_| compares == Compares::Fields)
+                    .map(str::to_owned),
+            ))
         });
         described.collect()
     };

@@ -37,6 +37,24 @@ pub(super) const fn is_input(event: &TraceEvent) -> bool {
     )
 }
 
+/// True for a fact that its protocol tells in stories.
+pub(super) fn is_decision(event: &TraceEvent) -> bool {
+    const WEIGHT_MIN: u8 = 60;
+    matches!(&event.what, EventKind::Fact(fact) if fact.weight >= WEIGHT_MIN && fact.caption.is_some())
+}
+
+/// The key of an operation.
+pub(super) const fn key_of(operation: &Operation) -> Option<Key> {
+    match *operation {
+        Operation::Read { key }
+        | Operation::Write { key, .. }
+        | Operation::Append { key, .. }
+        | Operation::Cas { key, .. }
+        | Operation::Increment { key } => Some(key),
+        _ => None,
+    }
+}
+
 /// The value that an operation stores.
 pub(super) const fn written(operation: &Operation) -> Option<Write> {
     match *operation {
@@ -139,12 +157,23 @@ impl<'t> Index<'t> {
         })
     }
 
-    /// The state of a node before an event, or after the step that it begins.
+    /// The memory of a node before an event. The snapshot at a crash shows its disk instead.
     pub(super) fn view(&self, node: NodeId, before: EventId) -> Option<&'t NodeView> {
+        let is_crash =
+            |id| matches!(self.get(id).map(|it| &it.what), Some(EventKind::Crashed { .. }));
         self.trace.events.iter().rev().find_map(|event| match &event.what {
-            EventKind::Viewed(view) if event.node == Some(node) && event.id < before => Some(view),
+            EventKind::Viewed(view) if event.node == Some(node) && event.id < before => {
+                (!is_crash(event.id)).then_some(view)
+            }
             _ => None,
         })
+    }
+
+    /// The nodes whose names the sentence of a violation contains, in its order.
+    pub(super) fn named_nodes(&self, violated: &TraceEvent) -> Vec<NodeId> {
+        let EventKind::Violated { why, .. } = &violated.what else { return Vec::new() };
+        let words = why.split([' ', ',', ':', ';']);
+        words.filter_map(|word| self.trace.node_list.find(word)).collect()
     }
 
     pub(super) fn name(&self, node: NodeId) -> String {

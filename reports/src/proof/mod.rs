@@ -193,7 +193,9 @@ fn add_leaders<'t>(index: &Index<'t>, paths: &mut Paths<'t>) {
             if event.id < first {
                 changes.clear();
             }
-            changes.extend((event.id > first || standing.leads).then_some(event));
+            // The head of its lane has the role with which a node begins.
+            let is_news = event.at > Instant::ZERO && (event.id > first || standing.leads);
+            changes.extend(is_news.then_some(event));
         }
         for event in changes.into_iter().rev().take(CHANGES_MAX) {
             paths.add_event(index, event, None);

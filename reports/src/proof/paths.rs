@@ -70,11 +70,28 @@ impl<'t> Paths<'t> {
         }
         for event in claim.others.iter().rev().take(depth.hops / 2) {
             paths.add_event(index, event, None);
+            // A request and its reply, or else the message that has caused the event.
+            let hops = if index.operation(event).is_some() { depth.hops.min(4) } else { 1 };
+            paths.follow_triggers(index, event, None, Depth { hops, has_rounds: false });
         }
         if let Some(last) = claim.sides.iter().map(|side| side.event.id).max() {
             for write in writes.concat() {
                 paths.add_whereabouts(index, write, last);
             }
+        }
+        paths
+    }
+
+    /// The events of a claim, each with the message that has caused it.
+    pub(super) fn of_events(index: &Index<'t>, claim: &Claim<'t>, depth: Depth) -> Self {
+        let mut paths = Self::default();
+        let hue = paths.hue_of(None);
+        paths.hues.push(hue);
+        let sides = claim.sides.iter().map(|side| (side.event, hue));
+        let others = claim.others.iter().rev().take(depth.hops / 2).map(|event| (*event, None));
+        for (event, hue) in sides.chain(others) {
+            paths.add_event(index, event, hue);
+            paths.add_message(index, index.step_of(event), hue);
         }
         paths
     }

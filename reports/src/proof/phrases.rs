@@ -6,6 +6,7 @@ use sim_engine::{
 };
 
 use super::index::{Call, Index};
+use crate::story::words;
 use crate::timeline::one_line;
 
 /// The label of a message.
@@ -64,7 +65,7 @@ impl Index<'_> {
             }
             EventKind::StateChanged(standing) => format!("becomes {}", self.standing(*standing)),
             EventKind::TimerSet { timer, due } => {
-                let length = crate::story::words::length((*due - event.at).as_nanos());
+                let length = words::length((*due - event.at).as_nanos());
                 format!("sets the {timer} timer to {length}")
             }
             EventKind::TimerFired { timer, .. } => format!("acts on the {timer} timer"),
@@ -80,6 +81,12 @@ impl Index<'_> {
         })
     }
 
+    /// The caption of a fact.
+    pub(super) fn caption(&self, event: &TraceEvent) -> Option<String> {
+        let EventKind::Fact(fact) = &event.what else { return None };
+        Some(words::fill(fact.caption.as_ref()?, event.node?, &self.trace.node_list))
+    }
+
     /// How the state of a node differs between two events: `term 2 → 1`.
     pub(super) fn changes(&self, node: NodeId, earlier: EventId, later: EventId) -> Vec<String> {
         let (Some(before), Some(after)) = (self.view(node, earlier), self.view(node, later)) else {
@@ -87,7 +94,7 @@ impl Index<'_> {
         };
         let changed = differences(before, after).into_iter();
         changed
-            .map(|Difference { name, values: [old, new] }| format!("{name} {old} → {new}"))
+            .map(|Difference { name, values: [old, new] }| format!("{name}: {old} → {new}"))
             .collect()
     }
 }
@@ -113,7 +120,7 @@ pub(super) fn differences(one: &NodeView, other: &NodeView) -> Vec<Difference> {
         indexes.filter(|index| *index >= first && entry(one, *index) != entry(other, *index)).min();
     let of_log = index.map(|index| Difference {
         name: format!("entry {index}"),
-        values: views.map(|view| entry(view, index).map_or("–".to_owned(), |(_, value)| value)),
+        values: views.map(|view| entry(view, index).map_or("none".to_owned(), |(_, value)| value)),
     });
     let of_rows = one.rows.iter().filter_map(|row| {
         let twin = other.rows.iter().find(|twin| twin.name == row.name)?;

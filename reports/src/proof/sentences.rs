@@ -51,14 +51,16 @@ pub(super) fn of<'t>(
     for step in steps {
         let Some(node) = step.node else { continue };
         let is_side = claim.sides.iter().any(|side| index.step_of(side.event).id == step.id);
-        let of_fact = caption(index, step, node)
+        let of_fact = caption(index, claim, step)
             .map(|(weight, text)| (if is_side { Topic::Side } else { Topic::Fact(weight) }, text));
         let obstacle = obstacle(index, step, node).filter(|_| is_liveness);
         let candidates = [
             first_effect(index, step).map(|text| (Topic::Bug, text)),
             lost_records(index, step, node).map(|text| (Topic::Loss, text)),
             obstacle.map(|text| (Topic::Obstacle, text)),
-            after_restart(index, step, node).map(|text| (Topic::Restart, text)),
+            after_restart(index, step, node)
+                .filter(|_| acts_later(paths, step))
+                .map(|text| (Topic::Restart, text)),
             of_fact,
         ];
         let sentence = |(topic, text): (Topic, String)| Sentence { step, text, topic };
@@ -78,14 +80,21 @@ pub(super) fn of<'t>(
     kept
 }
 
-/// The caption of the most important fact of a step.
-fn caption<'t>(index: &Index<'t>, step: &'t TraceEvent, node: NodeId) -> Option<(u8, String)> {
+/// The caption of the most important fact of a step that is no side already.
+fn caption<'t>(index: &Index<'t>, claim: &Claim<'t>, step: &'t TraceEvent) -> Option<(u8, String)> {
     let captions = index.effects(step).filter_map(|effect| match &effect.what {
-        EventKind::Fact(fact) if fact.weight > 0 => Some((fact.weight, fact.caption.as_ref()?)),
+        EventKind::Fact(fact) if fact.weight > 0 => Some((fact.weight, index.caption(effect)?)),
         _ => None,
     });
-    let (weight, caption) = captions.max_by_key(|(weight, _)| *weight)?;
-    Some((weight, words::fill(caption, node, &index.trace.node_list)))
+    let is_new = |(_, text): &(u8, String)| claim.sides.iter().all(|side| side.value != *text);
+    captions.filter(is_new).max_by_key(|(weight, _)| *weight)
+}
+
+/// True if the node of a step takes part in the proof afterward, or sends in that step.
+fn acts_later(paths: &Paths<'_>, step: &TraceEvent) -> bool {
+    let mut later = paths.steps.range(step.id..).skip(1);
+    later.any(|(_, (other, _))| other.node == step.node)
+        || paths.arrows.values().any(|arrow| arrow.from.id == step.id)
 }
 
 fn first_effect(index: &Index<'_>, step: &TraceEvent) -> Option<String> {
@@ -121,8 +130,26 @@ fn after_restart(index: &Index<'_>, step: &TraceEvent, node: NodeId) -> Option<S
     let mut changes = index.changes(node, crash.id, EventId(step.id.0 + 1));
     changes.truncate(NAMED_MAX + 1);
     let name = index.name(node);
-    (!changes.is_empty())
-        .then(|| format!("{name} restarts with another state: {}.", changes.join(", ")))
+    if !changes.is_empty() {
+        return Some(format!("{name} restarts with another state: {}.", changes.join(", ")));
+    }
+    // What it has never written, it has forgotten.
+    let lost =
+        if let EventKind::Crashed { writes_lost, .. } = crash.what { writes_lost } else { 0 };
+    let own = index.back_from(crash.id).filter(|event| event.node == Some(node));
+    let records = own.filter_map(|event| match &event.what {
+        EventKind::Written { label, .. } => Some(label),
+        _ => None,
+    });
+    let mut kept: Vec<&str> =
+        records.skip(lost.try_into().ok()?).take(NAMED_MAX).map(String::as_str).collect();
+    kept.reverse();
+    kept.dedup();
+    Some(if kept.is_empty() {
+        format!("{name} restarts; it has written nothing to its disk.")
+    } else {
+        format!("{name} restarts; its last records are: {}.", kept.join(", "))
+    })
 }
 
 /// The rule that refuses a step, or what the node lacks in it.
@@ -152,8 +179,12 @@ fn silence<'t>(index: &Index<'t>, paths: &Paths<'t>, node: NodeId) -> Option<Sen
         let text = format!("{} sends nothing in the next {length}.", index.name(node));
         return Some(Sentence { step: last_step, text, topic });
     }
-    let step = arrow?.end;
-    let is_ignored = !is_loss(step) && index.effects(step).all(|effect| receiver(effect).is_none());
+    let arrow = arrow?;
+    let step = arrow.end;
+    // A reply needs none.
+    let is_reply = index.sent(arrow.from).is_some_and(|request| request.node == step.node);
+    let is_silent = index.effects(step).all(|effect| receiver(effect).is_none());
+    let is_ignored = is_silent && !is_reply && !is_loss(step);
     let text = format!("{} sends no reply.", index.name(step.node?));
     is_ignored.then_some(Sentence { step, text, topic })
 }

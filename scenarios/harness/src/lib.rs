@@ -56,10 +56,11 @@ pub use test::{Test, TestError};
 pub use {history_checkers, reports, serde, sim_engine};
 
 /// Parts that protocols share: clients, logs, stores, quorums, invariants, and the derives of
-/// facts, messages and timers, whose attributes [`protocols_derive`] describes.
+/// facts, messages, settings and timers, whose attributes [`protocols_derive`] describes.
 pub mod kit {
     pub use protocols_derive::{
-        PartituraFact as Fact, PartituraMessage as Message, PartituraTimer as Timer,
+        PartituraFact as Fact, PartituraMessage as Message, PartituraSettings as Settings,
+        PartituraTimer as Timer,
     };
     pub use protocols_kit::*;
 

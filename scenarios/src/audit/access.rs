@@ -103,8 +103,17 @@ pub(crate) fn barriers(system: &System) -> Vec<Barrier> {
 pub(crate) fn conditions(system: &System) -> Vec<Condition> {
     let mut conditions = Vec::new();
     for connection in connections(system) {
-        let Admission::Unshown { clause, cure } = admission(connection, system) else { continue };
-        let condition = Condition::Unshown { clause: clause.to_owned(), cure: cure.to_owned() };
+        let depends_on_version =
+            system.version.is_none() && connection.to.access.bind != Some(Bind::Unset);
+        let condition = match admission(connection, system) {
+            Admission::Unshown { clause, cure } => {
+                Condition::Unshown { clause: clause.to_owned(), cure: cure.to_owned() }
+            }
+            Admission::Refused(Refusal::ProtectedMode) if depends_on_version => {
+                Condition::SinceRedis7
+            }
+            _ => continue,
+        };
         if !conditions.contains(&condition) {
             conditions.push(condition);
         }
@@ -184,6 +193,9 @@ impl Connection<'_> {
         let to = &self.to.address;
         let (directive, reason, cure) = self.explanation(refusal);
         let failure = match self.purpose {
+            _ if matches!(refusal, Refusal::SameId | Refusal::OwnPassword) => {
+                "Some Sentinels cannot vote for each other".to_owned()
+            }
             Purpose::Replicate if self.is_present => format!("{from} cannot replicate {to}"),
             Purpose::Replicate => format!("After a failover, {from} cannot replicate {to}"),
             Purpose::Monitor | Purpose::Vote => format!("A Sentinel cannot connect to {to}"),
@@ -200,14 +212,30 @@ impl Connection<'_> {
         }
     }
 
-    /// The directive, the reason and the cure.
-    fn explanation(self, refusal: Refusal) -> (&'static str, String, String) {
-        let to = &self.to.address;
-        let (login, openers) = match self.purpose {
+    /// The directive with the password that is sent, and the processes that have it.
+    fn login(self) -> (&'static str, String) {
+        match self.purpose {
             Purpose::Monitor => ("sentinel auth-pass", "every Sentinel".to_owned()),
             Purpose::Vote => ("sentinel sentinel-pass", "every Sentinel".to_owned()),
             _ => ("masterauth", self.from.address.to_string()),
+        }
+    }
+
+    fn announcement(self) -> (&'static str, String, String) {
+        let directive = match self.purpose {
+            Purpose::Vote => "sentinel announce-ip",
+            Purpose::Bus => "cluster-announce-ip",
+            _ => "replica-announce-ip",
         };
+        let host = self.to.access.announced_loopback.as_deref().unwrap_or_default();
+        let cure = format!("Name the host's own address in `{directive}` on {}", self.to.address);
+        (directive, format!("that process announces {host} in `{directive}`"), cure)
+    }
+
+    /// The directive, the reason and the cure.
+    fn explanation(self, refusal: Refusal) -> (&'static str, String, String) {
+        let to = &self.to.address;
+        let (login, openers) = self.login();
         let password = if self.to.access.users.is_empty() { "requirepass" } else { "user" };
         match refusal {
             Refusal::LoopbackAddress => {
@@ -225,6 +253,22 @@ impl Connection<'_> {
                 "bind",
                 "before Redis 7, it connects from the loopback address first in `bind`".to_owned(),
                 format!("Put the address of its host first in `bind` on {}", self.from.address),
+            ),
+            Refusal::LoopbackAnnounced => self.announcement(),
+            Refusal::UnresolvedMaster => (
+                "sentinel resolve-hostnames",
+                "since Redis 6.2, it does not start with a name in `sentinel monitor`".to_owned(),
+                "Add `sentinel resolve-hostnames yes` on every Sentinel".to_owned(),
+            ),
+            Refusal::SameId => (
+                "sentinel myid",
+                "they have the same `sentinel myid`".to_owned(),
+                "Remove `sentinel myid` from each copied sentinel.conf".to_owned(),
+            ),
+            Refusal::OwnPassword => (
+                "requirepass",
+                "each sends its own `requirepass`, and these differ".to_owned(),
+                "Give all Sentinels the same `requirepass`".to_owned(),
             ),
             Refusal::ProtectedMode => (
                 "protected-mode",

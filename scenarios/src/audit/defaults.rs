@@ -5,21 +5,8 @@ use super::deployment::{Condition, Deployment, Kind, Role, System, Version};
 
 type Defaults = &'static [(&'static str, &'static str)];
 
-// Each list has the options whose default differs in the model, and those that an audit reads.
-const SERVER: Defaults = &[
-    ("appendonly", "no"),
-    ("client-output-buffer-limit", "replica 256mb 64mb 60"),
-    ("min-replicas-max-lag", "10"),
-    ("min-replicas-to-write", "0"),
-    ("repl-diskless-sync-delay", "5"),
-    ("save", "3600 1 300 100 60 10000"),
-];
-const CLUSTER: Defaults = &[("cluster-node-timeout", "15000")];
+// The defaults of other versions than those of the models, which declare theirs as `assumed`.
 const BEFORE_REDIS_7: Defaults = &[("repl-diskless-sync", "no")];
-const SENTINEL: Defaults = &[("down-after-milliseconds", "30000"), ("failover-timeout", "180000")];
-/// The limits have no default in ZooKeeper: these are those of `zoo_sample.cfg`.
-const ZOOKEEPER: Defaults = &[("initLimit", "10"), ("syncLimit", "5"), ("tickTime", "3000")];
-const ETCD: Defaults = &[("election-timeout", "1000"), ("heartbeat-interval", "100")];
 const SINCE_ETCD_3_5: Defaults = &[("pre-vote", "true")];
 
 pub(super) fn complete(deployment: &mut Deployment) {
@@ -40,7 +27,8 @@ pub(super) fn complete(deployment: &mut Deployment) {
 
 /// `createSentinelAddr` accepts only IP addresses by default. Earlier versions resolve any name.
 fn unresolved_master(system: &System) -> Option<(String, Condition)> {
-    let is_affected = !system.is_before(&[6, 2])
+    // With a known version, it is a barrier or no mistake.
+    let is_affected = system.version.is_none()
         && system.processes.iter().any(|process| process.access.has_unresolved_master);
     is_affected.then(|| {
         let warning = format!(
@@ -57,20 +45,23 @@ fn unresolved_master(system: &System) -> Option<(String, Condition)> {
 pub(super) fn add_defaults(system: &mut System) {
     let is_before_etcd_3_5 = system.is_before(&[3, 5]);
     let is_before_redis_7 = system.is_before(&[7]);
+    let kind = system.kind;
+    let protocol = crate::registry::find(kind.protocol()).expect("audits use shipped protocols");
     for process in &mut system.processes {
-        let lists = match system.kind {
-            Kind::ZooKeeper => vec![ZOOKEEPER],
-            Kind::Etcd if is_before_etcd_3_5 => vec![ETCD],
-            Kind::Etcd => vec![ETCD, SINCE_ETCD_3_5],
-            _ if process.role == Role::Sentinel => vec![SENTINEL],
-            kind => {
-                let mut lists = vec![SERVER];
-                lists.extend((kind == Kind::Cluster).then_some(CLUSTER));
-                lists.extend(is_before_redis_7.then_some(BEFORE_REDIS_7));
-                lists
-            }
+        let is_sentinel = process.role == Role::Sentinel;
+        let applies = |setting: &str| match setting.split_once('.') {
+            Some(("sentinel", _)) => is_sentinel,
+            Some(("cluster", _)) => !is_sentinel && kind == Kind::Cluster,
+            _ => !is_sentinel,
         };
-        for (option, value) in lists.concat() {
+        let own = protocol.spellings.options.iter().filter(|known| applies(known.setting));
+        let assumed = own.filter_map(|known| Some((known.option, known.assumed?)));
+        let of_version: Defaults = match kind {
+            Kind::Etcd if !is_before_etcd_3_5 => SINCE_ETCD_3_5,
+            _ if is_before_redis_7 && !kind.is_ensemble() && !is_sentinel => BEFORE_REDIS_7,
+            _ => &[],
+        };
+        for (option, value) in assumed.chain(of_version.iter().copied()) {
             process.settings.entry(option).or_insert_with(|| value.to_owned());
         }
         // The model has no renamed commands, and no other priority would help.

@@ -34,6 +34,8 @@ pub(crate) enum Condition {
     },
     /// These hosts are containers or pods, which can share a machine.
     Containers { hosts: BTreeSet<String>, are_pods: bool },
+    /// Protected mode refuses a connection to a process with `bind`, and no file shows the version.
+    SinceRedis7,
     Unshown {
         /// Completes "provided that": `no member has joined since`.
         clause: String,
@@ -158,10 +160,11 @@ impl System {
         self.processes.len() > 12
     }
 
-    /// Whether the files show a version older than this release.
+    /// Whether the files show a version older than this release. `6` is the last 6.x.
     pub(crate) fn is_before(&self, release: &[u32]) -> bool {
         let number = self.version.as_ref().map_or(&[][..], |version| &version.number);
-        !number.is_empty() && number < release
+        let shared = number.len().min(release.len());
+        number[..shared] < release[..shared]
     }
 
     pub(crate) fn find(&self, address: &Address) -> Option<&Process> {

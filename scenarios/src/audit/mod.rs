@@ -177,14 +177,14 @@ impl Row {
     fn lost_writes(&self) -> String {
         match self.summary.loss {
             Loss::AllUnsaved => "all unsaved writes".to_owned(),
-            _ if self.loses_all_of_cut => "all writes of a cut".to_owned(),
+            _ if self.loses_all_of_cut => "all writes to a cut-off master".to_owned(),
             loss => format!("{} of writes", words::loss(loss)),
         }
     }
 
     fn loss_text(&self) -> String {
         if self.loses_all_of_cut {
-            "all of the cut".to_owned()
+            "all while cut off".to_owned()
         } else {
             words::loss(self.summary.loss)
         }

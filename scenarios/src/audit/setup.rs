@@ -24,6 +24,8 @@ pub(super) struct Setup {
     /// addresses, as those of a container do.
     placed: BTreeMap<String, String>,
     pub(super) zones: Members,
+    /// `container` or `pod` for each host that is one, even after it is placed.
+    pub(super) contained: BTreeMap<String, &'static str>,
     ignores_barriers: bool,
 }
 
@@ -33,11 +35,19 @@ impl Setup {
         changes: &[Change],
         zones: &[String],
     ) -> Result<Self, Problem> {
+        let mut contained = BTreeMap::new();
+        for condition in &deployment.conditions {
+            if let Condition::Containers { hosts, are_pods } = condition {
+                let kind = if *are_pods { "pod" } else { "container" };
+                contained.extend(hosts.iter().map(|host| (host.clone(), kind)));
+            }
+        }
         let mut setup = Self {
             deployment,
             barriers: Vec::new(),
             placed: BTreeMap::new(),
             zones: Members::new(),
+            contained,
             ignores_barriers: false,
         };
         setup.apply(changes)?;
@@ -147,7 +157,7 @@ impl Setup {
                 hosts.retain(is_unplaced);
                 !hosts.is_empty() && used.len() > 1
             }
-            Condition::Unshown { .. } => true,
+            Condition::SinceRedis7 | Condition::Unshown { .. } => true,
         });
         self.deployment.conditions = conditions;
     }

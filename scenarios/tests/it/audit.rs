@@ -186,9 +186,9 @@ fn the_answer_begins_with_the_hosts_and_ends_with_the_worst_loss() {
     assert_eq!(code, 0);
     assert_eq!(lines[1], "  192.0.2.1  6379 master of orders, 26379 sentinel of orders");
     assert_eq!(lines[5], "✓ writes resume after the loss of any one host");
-    let last = "✓ writes resume after the loss of any one host; worst loss: all unsaved";
+    let last = "✓ writes resume after the loss of any one host; worst loss: all unsaved writes";
     assert!(lines.contains(&last) && lines.len() <= 45, "{brief}");
-    assert!(brief.contains("With 1 and 2 together, no lost host stops writes"), "{brief}");
+    assert!(brief.contains("With changes 1 and 2 together, no lost host stops writes"), "{brief}");
 
     let (_, full) = text(&folder, "sentinel.conf --detail full");
     for detail in [" s: 192.0.2.", "scenarios/orders-host-down", "--set orders/appendonly=yes"] {
@@ -243,6 +243,12 @@ fn containers_survive_only_on_different_machines() {
     let (code, found) = of("--set a/host=m1 --set b/host=m1 --set c/host=m2");
     assert_eq!((code, writes(&found, "m1")), (1, vec!["stop"]));
     assert_eq!(of("--zone m1=a,b --zone m2=c").0, 1);
+
+    let (_, out) = text(&folder, "compose.yml --no-files");
+    let last = "✓ only if the 3 containers run on different machines; worst loss: none\n";
+    assert!(out.contains(last) && out.contains("host a goes down (or b, c)"), "{out}");
+    let (_, out) = text(&folder, "compose.yml --no-files --zone m1=a --zone m2=b --zone m3=c");
+    assert!(out.starts_with("etcd: 3 processes in 3 containers"), "{out}");
 }
 
 #[test]
@@ -268,4 +274,27 @@ fn an_error_has_its_line_but_not_its_text() {
     assert!(code == 2 && notes.contains("sentinel.conf:1"), "{notes}");
     assert!(!(out + &notes).contains(SECRET), "{notes}");
     assert_eq!(folder.names("."), ["sentinel.conf"]);
+}
+
+#[test]
+fn a_refusal_names_its_cause_within_100_columns() {
+    for (content, cause) in [
+        ("nothing of interest\n", "no known configuration"),
+        ("port 26379\0\n", "NUL"),
+        ("sentinel monitor orders a 6379 \u{1b}[1m2\n", "color codes"),
+        ("port 26379\rsentinel monitor orders a 6379 2\r", "the quorum is 2"),
+    ] {
+        let (code, _, notes) = folder("s.conf", content).texts("audit s.conf");
+        assert!(code == 2 && notes.contains(cause), "{notes}");
+        assert!(notes.lines().all(|line| line.chars().count() <= 100), "{notes}");
+    }
+}
+
+#[test]
+fn a_mount_does_not_follow_a_link_out_of_the_folder() {
+    let outside = folder("r.conf", "port 6379\nappendonly yes\n");
+    let service = "image: redis, command: /r.conf, volumes: [./r.conf:/r.conf]";
+    let folder = folder("compose.yml", &format!("services:\n  a: {{{service}}}\n"));
+    std::os::unix::fs::symlink(outside.0.join("r.conf"), folder.0.join("r.conf")).unwrap();
+    assert_result(&folder, "audit .", 2, "outside the given folder");
 }

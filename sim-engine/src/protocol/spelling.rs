@@ -29,6 +29,9 @@ pub struct Spelling {
     pub setting: &'static str,
     /// The form of its values.
     pub unit: Unit,
+    /// The value that an audit assumes if no file has the option. `None` if the default of the
+    /// setting is that of the real system, and the audit itself does not read it.
+    pub assumed: Option<&'static str>,
 }
 
 /// Paths of settings with their values.
@@ -100,7 +103,13 @@ fn is_same(one: &str, other: &str) -> bool {
 impl Spelling {
     /// Returns an option.
     pub const fn new(option: &'static str, setting: &'static str, unit: Unit) -> Self {
-        Self { option, setting, unit }
+        Self { option, setting, unit, assumed: None }
+    }
+
+    /// Returns this option with the value that an audit assumes if no file has it.
+    #[must_use]
+    pub const fn assuming(self, value: &'static str) -> Self {
+        Self { assumed: Some(value), ..self }
     }
 
     /// The last part of the path of the setting.

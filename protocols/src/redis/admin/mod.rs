@@ -133,7 +133,7 @@ const fn one() -> u32 {
 
 fn limit<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     let text = String::deserialize(deserializer)?;
-    let expected = super::spellings::buffer_limits(&text).err();
+    let expected = super::config::buffer_limits(&text).err();
     expected.map_or(Ok(text), |form| Err(serde::de::Error::custom(format!("expected {form}"))))
 }
 

@@ -11,9 +11,9 @@ use crate::redis::state::Disk;
 use crate::redis::{RedisConfig, RedisNode, RedisReplication, RedisRole, nodes, random};
 
 /// The settings of replication, the first of which is `cluster`.
-const SETTINGS: [Setting; random::SETTINGS.len()] = {
-    let mut all: [Setting; random::SETTINGS.len()] =
-        *random::SETTINGS.first_chunk().expect("the same length");
+const SETTINGS: [Setting; RedisConfig::SETTINGS.len()] = {
+    let mut all: [Setting; RedisConfig::SETTINGS.len()] =
+        *RedisConfig::SETTINGS.first_chunk().expect("the same length");
     all[0] = Setting::one_of(
         "cluster",
         &[
@@ -63,7 +63,7 @@ impl Protocol for RedisCluster {
     }
 
     fn check(config: &RedisConfig) -> Result<(), String> {
-        config.cluster.check()?;
+        config.cluster.check_ranges()?;
         config.check()
     }
 

@@ -24,7 +24,7 @@ impl Overrides {
         }
         let mut config = RedisConfig::deserialize(&all).map_err(|error| error.to_string())?;
         config.cluster.enabled = base.cluster.enabled;
-        config.check().and(config.sentinel.check()).and(config.cluster.check())?;
+        config.check().and(config.sentinel.check()).and(config.cluster.check_ranges())?;
         Ok(config)
     }
 

@@ -144,13 +144,22 @@ impl ReplicationPrefix {
         }
         let Some(backlog) = replica.backlog() else { return Ok(()) };
         for command @ (end, executed) in backlog.commands_after(checked) {
-            if let Some((_, written)) = stream.command_at(*end).filter(|other| *other != command) {
+            if let Some((written_end, written)) =
+                stream.command_at(*end).filter(|other| *other != command)
+            {
+                // The same command can end at another offset.
+                let place = if written == executed {
+                    format!(" at offset {written_end}")
+                } else {
+                    String::new()
+                };
                 let why = format!(
                     "{name} has executed `{executed}` at offset {end}, where its master wrote \
-                     `{written}`"
+                     `{written}`{place}"
                 );
                 let writer = stream.writer(*end);
-                let master = writer.map(|(node, event)| has_command(node, event, written, *end));
+                let master =
+                    writer.map(|(node, event)| has_command(node, event, written, *written_end));
                 let own = has_command(look.node, look.event, executed, *end);
                 self.evidence = master.into_iter().chain([own]).collect();
                 return Err(Violation::new(why, [look.event]));

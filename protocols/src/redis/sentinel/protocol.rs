@@ -36,7 +36,7 @@ impl Protocol for RedisSentinel {
         "master", "replica", "syncing", "loading", "client", "sentinel", "sdown", "odown",
         "election", "failover",
     ];
-    const SETTINGS: &'static [sim_engine::Setting] = crate::redis::random::SETTINGS;
+    const SETTINGS: &'static [sim_engine::Setting] = RedisConfig::SETTINGS;
     const INCIDENTS: &'static [&'static str] = crate::redis::random::INCIDENTS;
     const SPELLINGS: sim_engine::Spellings = crate::redis::spellings::REDIS;
     const KEEPS_ADDRESSES: bool = true;

@@ -46,7 +46,7 @@ fn of_lane(proof: &Proof<'_>, node: NodeId, lanes: &[NodeId]) -> Sketch {
     let mut y = 0;
     let sides = proof.sides.iter().zip(&proof.paths.hues).enumerate();
     for (position, (side, hue)) in sides.filter(|(_, (side, _))| side.node == node) {
-        let lines = wrap(&side.value, Font::CELL, width - 160, 4);
+        let lines = wrap(&side.value, Font::CELL, width - 160, 6);
         let area = Rect::new(0, y, width, Font::CELL.leading() * count_px(lines.len()) + 110);
         let is_last = position + 1 == proof.sides.len();
         let mut tile = Sketch::default();
@@ -83,11 +83,15 @@ fn state(proof: &Proof<'_>, node: NodeId, lanes: &[NodeId]) -> Vec<String> {
         return if last.node == node { changes } else { Vec::new() };
     }
     let view = |node: NodeId| index.view(node, proof.violated.id);
-    let Some(own) = view(node) else { return Vec::new() };
+    let is_down = proof
+        .bands
+        .iter()
+        .any(|band| band.is_crash() && band.ended.is_none() && band.nodes == [node]);
+    let Some(own) = view(node).filter(|_| !is_down) else { return Vec::new() };
     let mut parts: Vec<String> = Vec::new();
     for other in lanes.iter().filter_map(|other| view(*other)) {
         for difference in differences(own, other) {
-            let part = format!("{} {}", difference.name, difference.values[0]);
+            let part = format!("{}: {}", difference.name, difference.values[0]);
             if !parts.contains(&part) {
                 parts.push(part);
             }

@@ -9,16 +9,16 @@ pub(super) use columns::column_events;
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, EventKind, NodeId};
+use sim_engine::{EventId, EventKind, Instant, NodeId};
 
 use super::Proof;
 use super::paths::Hue;
 use crate::preset::{Preset, SLIDE};
-use crate::report::{Report, violations};
+use crate::report::{Report, main_clause, violations};
 use crate::story::words;
 use crate::svg::shapes::scaled_page;
 use crate::svg::sketch::{Sketch, Style};
-use crate::svg::{Font, HUES, Px, Rect, Svg, Token, cut, wrap};
+use crate::svg::{Font, HUES, Px, Rect, Svg, Token, count_px, cut, wrap};
 use columns::Column;
 use plot::{Layers, Plot};
 
@@ -26,7 +26,7 @@ const MARGIN: Px = 280;
 /// The least width at which a proof is laid out. It is then scaled to its page.
 const WIDTH_MIN: Px = 10_000;
 /// The distances of lanes, tried in this order until all texts have room.
-const PITCHES: [Px; 5] = [1_000, 1_250, 1_500, 1_800, 2_200];
+const PITCHES: [Px; 4] = [950, 1_200, 1_450, 1_750];
 const NAME_WIDTH_MAX: Px = 1_700;
 
 /// A drawn proof.
@@ -61,12 +61,21 @@ pub(crate) fn pictures(report: &Report, proof: &Proof<'_>, preset: Preset) -> Ve
     let page = Page { report, proof, columns, lanes, left, width };
     let mut attempts = PITCHES.into_iter().map(|pitch| page.lay_out(pitch));
     let first = attempts.next().expect("there is a pitch");
-    let (frame, layers) = attempts.fold(first, |best, wider| {
-        if wider.1.collisions.len() < best.1.collisions.len() { wider } else { best }
-    });
+    let (frame, layers) = attempts
+        .fold(first, |best, wider| if wider.1.flaws() < best.1.flaws() { wider } else { best });
     let all = layers.sentences.len();
     let counts = if preset == Preset::Steps { 0..=all } else { all..=all };
     counts.map(|count| page.picture(&frame, &layers, count, preset)).collect()
+}
+
+/// `97 ms`, `14.25 s`.
+fn time(at: Instant) -> String {
+    let millis = at.nanos() / 1_000_000;
+    if millis < 10_000 {
+        words::moment(at)
+    } else {
+        format!("{}.{:02} s", millis / 1_000, millis % 1_000 / 10)
+    }
 }
 
 /// The name of a node, and its role when the proof ends.
@@ -105,7 +114,8 @@ impl Page<'_, '_> {
         self.times(&mut frame, axis);
         let top = axis + 130;
         let mut lanes = BTreeMap::new();
-        let mut y = top;
+        let strips = self.proof.bands.iter().filter(|band| band.nodes.is_empty()).count();
+        let mut y = top + plot::STRIP * count_px(strips);
         // The heading of the ends stands above the first lane.
         let mut below = 200;
         for node in &self.lanes {
@@ -130,12 +140,17 @@ impl Page<'_, '_> {
 
     fn title(&self) -> String {
         let report = self.report;
-        let is_failure = report.subject.is_some() || !report.is_met();
-        if is_failure {
-            format!("Violation: {}", words::first_clauses(self.proof.why()))
+        let why = self.proof.why();
+        if self.is_failure() {
+            format!("Violation: {}", main_clause(why).unwrap_or(why))
         } else {
             report.headline()
         }
+    }
+
+    /// False for the expected violation of a scenario, which has a title of its own.
+    fn is_failure(&self) -> bool {
+        self.report.subject.is_some() || !self.report.is_met()
     }
 
     fn invariant(&self) -> &'static str {
@@ -178,7 +193,7 @@ impl Page<'_, '_> {
         let mut written: Vec<(Rect, String)> = Vec::new();
         for id in of_sides.chain(of_faults).chain(self.columns.keys().copied()) {
             let Some(column) = self.columns.get(&id) else { continue };
-            let text = words::moment(column.event.at);
+            let text = time(column.event.at);
             let area = Rect::around(column.x, y, Font::AXIS.width(&text) + 450, 100);
             if written.iter().all(|(other, known)| !other.overlaps(area) && *known != text) {
                 sketch.write(&text, (column.x, y), Style::new(Font::AXIS, Token::Muted).centered());

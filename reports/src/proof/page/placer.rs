@@ -3,7 +3,7 @@
 use crate::svg::{Px, Rect, Segment};
 
 /// What a text costs that covers a line, as a distance from its best position.
-const CROSSING: Px = 700;
+const CROSSING: Px = 900;
 
 /// What is drawn so far.
 #[derive(Debug)]

@@ -20,6 +20,8 @@ use crate::svg::{Font, Px, Rect, Segment, Token, count_px, cut, wrap};
 
 const BOX_HEIGHT: Px = 240;
 const BAND_HEIGHT: Px = 400;
+/// The row above the lanes for a fault that strikes none of them.
+pub(super) const STRIP: Px = 300;
 const LABEL_WIDTH_MAX: Px = 1_900;
 /// The widths at which a sentence can be wrapped, the best first.
 const SENTENCE_WIDTHS: [Px; 3] = [2_600, 1_900, 3_600];
@@ -43,14 +45,24 @@ pub(super) struct Layers {
     /// One for each sentence.
     pub(super) sentences: Vec<Sketch>,
     pub(super) collisions: Vec<String>,
+    /// The sentences that cover an arrow.
+    covering: usize,
+}
+
+impl Layers {
+    /// What more room would avoid; the worse first.
+    pub(super) const fn flaws(&self) -> (usize, usize) {
+        (self.collisions.len(), self.covering)
+    }
 }
 
 impl<'t> Plot<'_, 't> {
     pub(super) fn draw(&self) -> Layers {
         let mut placer = Placer::new(self.area);
         let mut base = Sketch::default();
-        let bands: Vec<Rect> =
-            self.proof.bands.iter().map(|band| self.band(band, &mut base)).collect();
+        let mut strips = (0..).map(|row| self.area.y + STRIP * row + 220);
+        let bands = self.proof.bands.iter();
+        let bands: Vec<Rect> = bands.map(|band| self.band(band, &mut strips, &mut base)).collect();
         for y in self.lanes.values() {
             let lane = Segment::new((self.area.x, *y), (self.area.right(), *y));
             base.line((lane.x1, *y), (lane.x2, *y), Token::Lane, 12);
@@ -62,13 +74,16 @@ impl<'t> Plot<'_, 't> {
         let shafts: Vec<Segment> = arrows.map(|arrow| self.arrow(arrow, &mut base)).collect();
         placer.lines.extend(&shafts);
         self.steps(&mut base, &mut placer);
-        self.labels(&shafts, &mut base, &mut placer);
-        let sentences = self.proof.sentences.iter();
-        let sentences = sentences.map(|sentence| self.sentence(sentence, &mut placer)).collect();
         for (band, area) in self.proof.bands.iter().zip(bands) {
             band_label(band, area, &mut base, &mut placer);
         }
-        Layers { base, sentences, collisions: placer.collisions }
+        self.labels(&shafts, &mut base, &mut placer);
+        let before = placer.taken.len();
+        let sentences = self.proof.sentences.iter();
+        let sentences = sentences.map(|sentence| self.sentence(sentence, &mut placer)).collect();
+        let covers = |area: &&Rect| shafts.iter().any(|shaft| shaft.crosses(**area));
+        let covering = placer.taken[before..].iter().filter(covers).count();
+        Layers { base, sentences, collisions: placer.collisions, covering }
     }
 
     fn x(&self, event: EventId) -> Px {
@@ -80,7 +95,12 @@ impl<'t> Plot<'_, 't> {
     }
 
     /// Tints the lanes that a fault strikes. Returns the area at which its label belongs.
-    fn band(&self, band: &Band<'t>, sketch: &mut Sketch) -> Rect {
+    fn band(
+        &self,
+        band: &Band<'t>,
+        strips: &mut impl Iterator<Item = Px>,
+        sketch: &mut Sketch,
+    ) -> Rect {
         let left = self.x(band.began.id) - 40;
         let right = band.ended.map_or(self.area.right(), |end| self.x(end.id) + 40);
         let around = |node: &NodeId| {
@@ -88,7 +108,7 @@ impl<'t> Plot<'_, 't> {
         };
         let mut areas: Vec<Rect> = band.nodes.iter().map(around).collect();
         if areas.is_empty() {
-            areas.push(Rect::new(left, self.area.y, right - left, 50));
+            areas.push(Rect::new(left, strips.next().unwrap_or(0), right - left, 50));
         }
         areas.order_by(|area| area.y);
         for area in &areas {
@@ -197,13 +217,21 @@ impl<'t> Plot<'_, 't> {
         let mut choices = Vec::new();
         for (lines, rank) in wrappings.iter().zip(0..) {
             let around = around(mark, BOX_HEIGHT / 2 + 80, size(lines, font));
-            positions.extend(around.map(|(area, cost)| (area, cost + 120 * rank)));
+            // The line from the mark must not strike through another text.
+            let struck = |area: Rect| {
+                let leader = Segment::new(mark, nearest(area, mark));
+                let own = Rect::around(mark.0, mark.1, 10, 10);
+                let others = placer.taken.iter().filter(|other| !other.overlaps(own));
+                count_px(others.filter(|other| leader.crosses(**other)).count())
+            };
+            positions
+                .extend(around.map(|(area, cost)| (area, cost + 120 * rank + 900 * struck(area))));
             choices.resize(positions.len(), lines);
         }
         let (choice, area) = placer.place(&sentence.text, &positions);
         let color = if is_fault { Token::Fault } else { Token::Ink };
         let mut sketch = Sketch::default();
-        let near = (mark.0.clamp(area.x, area.right()), mark.1.clamp(area.y, area.bottom()));
+        let near = nearest(area, mark);
         let leader = line(self.port(sentence.step.id, near.1), near);
         sketch.put(leader.stroke(color, 8).attr("stroke-dasharray", "1.5 2"));
         sketch.tile(area, Token::Surf, if is_fault { Token::Fault } else { Token::Lane });
@@ -211,6 +239,10 @@ impl<'t> Plot<'_, 't> {
         sketch.paragraph(choices[choice], first, Style::new(font, color));
         sketch.of_class(if is_bug { "twin" } else { "sentence" })
     }
+}
+
+fn nearest(area: Rect, (x, y): Point) -> Point {
+    (x.clamp(area.x, area.right()), y.clamp(area.y, area.bottom()))
 }
 
 /// The size of the box of a sentence.

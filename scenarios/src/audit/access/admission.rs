@@ -26,6 +26,10 @@ pub(crate) struct Access {
     pub(crate) to_sentinels: Login,
     /// Whether a Sentinel has the name of a host as its master, without `resolve-hostnames yes`.
     pub(crate) has_unresolved_master: bool,
+    /// `sentinel myid`.
+    pub(crate) id: Option<String>,
+    /// The address in `replica-announce-ip` or its like, if that is a loopback address.
+    pub(crate) announced_loopback: Option<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -76,10 +80,15 @@ pub(super) enum Refusal {
     LoopbackAddress,
     LoopbackBind,
     LoopbackSource,
+    LoopbackAnnounced,
+    UnresolvedMaster,
+    SameId,
     ProtectedMode,
     NoLogin,
     WrongLogin,
     NeedlessLogin,
+    /// A Sentinel without `sentinel-pass` sends its own password, and the other one has another.
+    OwnPassword,
 }
 
 const DEFAULT_USER: &[u8] = b"default";
@@ -175,6 +184,9 @@ pub(super) fn admission(connection: Connection<'_>, system: &System) -> Admissio
     if !is_local && to.access.bind == Some(Bind::Loopback) {
         return Admission::Refused(Refusal::LoopbackBind);
     }
+    if let Some(refusal) = misdirection(connection, system) {
+        return Admission::Refused(refusal);
+    }
     // A replica tries again without that source address, but a Sentinel does not.
     let has_loopback_source = is_before_7
         && from.role == Role::Sentinel
@@ -201,7 +213,12 @@ pub(super) fn admission(connection: Connection<'_>, system: &System) -> Admissio
     {
         return UNLISTED_USER;
     }
-    let by_login = authenticate(&login, &to.access, &default, purpose);
+    let sends_own = purpose == Purpose::Vote
+        && from.access.to_sentinels.password.is_none_or(|password| password == Secret::Empty);
+    let by_login = match authenticate(&login, &to.access, &default, purpose) {
+        Admission::Refused(_) if sends_own => Admission::Refused(Refusal::OwnPassword),
+        other => other,
+    };
     // Before Redis 7, any `bind` turns protected mode off (`clientAcceptHandler`).
     let is_exempt = is_local
         || !default.passwords.contains(&Secret::Empty)
@@ -212,6 +229,28 @@ pub(super) fn admission(connection: Connection<'_>, system: &System) -> Admissio
         (None, Admission::Accepted) => DEFAULT_PROTECTION,
         _ => by_login,
     }
+}
+
+/// Why `from` never tries the address of `to`.
+fn misdirection(connection: Connection<'_>, system: &System) -> Option<Refusal> {
+    let Connection { from, to, purpose, .. } = connection;
+    let needs_resolution = system.version.is_some() && !system.is_before(&[6, 2]);
+    if purpose == Purpose::Monitor && needs_resolution && from.access.has_unresolved_master {
+        return Some(Refusal::UnresolvedMaster);
+    }
+    // A Sentinel takes a hello with its own id for its own.
+    if purpose == Purpose::Vote && to.access.id.is_some() && to.access.id == from.access.id {
+        return Some(Refusal::SameId);
+    }
+    let uses_announced = match purpose {
+        Purpose::Monitor => to.master().is_some(),
+        Purpose::Vote | Purpose::Bus => true,
+        Purpose::Replicate | Purpose::Elect => false,
+    };
+    let is_lost = uses_announced
+        && to.access.announced_loopback.is_some()
+        && system.processes.iter().any(|other| other.address.host != to.address.host);
+    is_lost.then_some(Refusal::LoopbackAnnounced)
 }
 
 /// `authCommand` and `ACLCheckUserCredentials`.

@@ -6,12 +6,12 @@ use serde::Serialize;
 
 use super::counted;
 use crate::audit::Audit;
-use crate::audit::deployment::{Condition, Kind, Process, System};
+use crate::audit::deployment::{Kind, Process, System};
 
 #[derive(Debug, Serialize)]
 pub(super) struct Host<'a> {
     pub(super) name: String,
-    /// `host`, or `container` or `pod` if its machine is unknown.
+    /// `host`, or `container` or `pod` unless `--set` has put it on a machine.
     pub(super) kind: &'static str,
     pub(super) zones: Vec<&'a str>,
     pub(super) processes: Vec<Resident>,
@@ -93,19 +93,10 @@ impl Audit {
             let processes = residents.collect();
             let zones = setup.zones.iter().filter(|(_, hosts)| hosts.contains(&name));
             let zones = zones.map(|(zone, _)| zone.as_str()).collect();
-            Host { kind: self.kind_of_host(&name), name, zones, processes }
+            let kind = setup.contained.get(&name).copied().unwrap_or("host");
+            Host { name, kind, zones, processes }
         };
         setup.machines().into_iter().map(host).collect()
-    }
-
-    fn kind_of_host(&self, name: &str) -> &'static str {
-        let kind = |condition: &Condition| match condition {
-            Condition::Containers { hosts, are_pods } if hosts.contains(name) => {
-                Some(if *are_pods { "pod" } else { "container" })
-            }
-            _ => None,
-        };
-        self.setup.deployment.conditions.iter().find_map(kind).unwrap_or("host")
     }
 
     /// `Redis Sentinel: 6 processes on 3 hosts`.

@@ -17,6 +17,7 @@ use partitura::output::files::Files;
 use reports::sweep::count;
 use sim_engine::Duration;
 
+pub(crate) use self::text::wrapped;
 use super::advice::{Advice, Together};
 use super::defaults::version_note;
 use super::{Audit, Finding, scenario};
@@ -75,14 +76,14 @@ impl Audit {
         self.setup.systems().iter().filter_map(version_note).collect()
     }
 
-    /// What is wrong in the files, unless a row that fails for it says so already.
+    /// What is wrong in the files, once for each cure, unless a row that fails for it says so.
     fn warnings(&self) -> Vec<String> {
         let mut blamed = BTreeSet::new();
         for finding in &self.findings {
-            blamed.extend(finding.rows[0].barrier.iter().map(|barrier| &barrier.sentence));
+            blamed.extend(finding.rows[0].barrier.iter().map(|barrier| &barrier.cure));
         }
         let barriers = self.setup.barriers.iter().flatten();
-        let unblamed = barriers.filter(|barrier| blamed.insert(&barrier.sentence));
+        let unblamed = barriers.filter(|barrier| blamed.insert(&barrier.cure));
         let warnings = unblamed.map(|barrier| format!("{} {}.", barrier.sentence, barrier.cure));
         warnings.chain(self.setup.deployment.warnings.iter().cloned()).collect()
     }
@@ -164,13 +165,13 @@ impl Together {
             self.taken.iter().map(|position| (position + 1).to_string()).collect();
         let subject = match numbers.as_slice() {
             [others @ .., last] if !others.is_empty() => {
-                format!("{} and {last} together", others.join(", "))
+                format!("changes {} and {last} together", others.join(", "))
             }
-            _ => numbers.concat(),
+            _ => format!("change {}", numbers.concat()),
         };
         let (named, others) = self.costs.split_at(self.costs.len().min(most));
         let costs = match (named, others.len()) {
-            ([], _) => "No single failure stops writes for much longer".to_owned(),
+            ([], _) => "No outage grows much".to_owned(),
             (_, 0) => format!("Cost: {}", named.join("; ")),
             (_, count) => {
                 let others = counted(count, "other failure");

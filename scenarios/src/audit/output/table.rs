@@ -68,16 +68,25 @@ impl Entry<'_> {
     }
 
     pub(super) fn remarks(&self) -> Vec<String> {
-        self.finding.rows[0].why.lines.iter().cloned().chain(self.likewise(4)).collect()
+        let alike = (!self.alike.is_empty())
+            .then(|| format!("the same for a failure of {}", words::some_of(&self.alike, 4)));
+        self.finding.rows[0].why.lines.iter().cloned().chain(alike).collect()
     }
 
-    /// One sentence, or none.
-    pub(super) fn main_remark(&self) -> Option<String> {
-        let main = self.finding.rows[0].why.main.clone();
-        main.into_iter().chain(self.likewise(2)).reduce(|why, others| format!("{why}; {others}"))
+    /// The main reason, unless that is the failure itself.
+    pub(super) fn reason(&self) -> Option<&str> {
+        let main = self.finding.rows[0].why.main.as_deref();
+        main.filter(|reason| *reason != self.finding.failure.to_string())
     }
 
-    fn likewise(&self, most: usize) -> Option<String> {
-        (!self.alike.is_empty()).then(|| format!("likewise {}", words::some_of(&self.alike, most)))
+    /// What follows the failure in a brief table: ` (or zk-2, zk-3)`, or nothing.
+    pub(super) fn alternatives(&self) -> String {
+        match self.alike.len() {
+            0 => String::new(),
+            1 | 2 if self.finding.failure.is_one_host_or_zone_down() => {
+                format!(" (or {})", self.alike.join(", "))
+            }
+            count => format!(" (or {})", super::counted(count, "other")),
+        }
     }
 }

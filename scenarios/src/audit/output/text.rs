@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use partitura::Problem;
 use reports::lang::{columns, padded, wrap_columns};
 
 use super::table::{self, Entry, HEAD};
@@ -35,7 +36,9 @@ impl Output<'_> {
         screen.add_failures();
         screen.add_advice();
         screen.add_notes();
-        format!("{}\n\n{}\n", screen.lines.join("\n"), self.last_line())
+        screen.lines.push(String::new());
+        screen.add("", &self.last_line(), 2);
+        screen.lines.join("\n") + "\n"
     }
 }
 
@@ -104,12 +107,14 @@ impl Screen<'_> {
         if !shown.is_empty() {
             self.add_row(&head, &layout);
         }
-        for (entry, rows) in shown.iter().zip(&rows) {
+        for (position, (entry, rows)) in shown.iter().zip(&rows).enumerate() {
             for cells in rows {
                 self.add_row(cells, &layout);
             }
-            let remarks =
-                if self.is_full { entry.remarks() } else { Vec::from_iter(entry.main_remark()) };
+            // Neighbors with one reason have it below the last of them.
+            let next = shown.get(position + 1).and_then(|next| next.reason());
+            let reason = entry.reason().filter(|reason| Some(*reason) != next).map(str::to_owned);
+            let remarks = if self.is_full { entry.remarks() } else { Vec::from_iter(reason) };
             for remark in &remarks {
                 self.add("      ", remark, 8);
             }
@@ -125,8 +130,11 @@ impl Screen<'_> {
     }
 
     fn cells(&self, entry: &Entry<'_>) -> Vec<[String; 4]> {
-        let lines = entry.lines(self.is_full).into_iter();
-        lines.map(|cells| cells.map(|cell| self.names.apply(&cell))).collect()
+        let mut lines = entry.lines(self.is_full);
+        if !self.is_full {
+            lines[0][0].push_str(&entry.alternatives());
+        }
+        lines.into_iter().map(|cells| cells.map(|cell| self.names.apply(&cell))).collect()
     }
 
     fn add_row(&mut self, cells: &[String; 4], layout: &Layout) {
@@ -171,6 +179,25 @@ impl Screen<'_> {
             self.lines.push(format!("  {:13}{}", "report", path.display()));
         }
     }
+}
+
+/// A refusal whose lines fit the screen. An indented line of a hint is a command, and stays whole.
+pub(crate) fn wrapped(problem: Problem) -> Problem {
+    let place = Problem { what: String::new(), hint: None, ..problem.clone() };
+    let what = wrapped_after(&format!("error: {place}"), &problem.what);
+    let fit = |line: &str| {
+        if line.starts_with(' ') { line.to_owned() } else { wrapped_after("hint: ", line) }
+    };
+    let hint =
+        problem.hint.as_ref().map(|hint| hint.lines().map(fit).collect::<Vec<_>>().join("\n"));
+    Problem { what, hint, ..problem }
+}
+
+/// Wraps a text that is printed after a prefix, which ends with a space.
+fn wrapped_after(prefix: &str, text: &str) -> String {
+    let filler = "x".repeat(columns(prefix) - 1);
+    let whole = wrap_columns(&format!("{filler} {text}"), WIDTH - 2).join("\n  ");
+    whole[filler.len()..].trim_start_matches(' ').to_owned()
 }
 
 /// The stops after the loss of a host, and of the other failures the worst of each kind.

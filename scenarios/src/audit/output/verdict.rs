@@ -7,6 +7,9 @@ use crate::audit::deployment::{Address, Condition};
 use crate::audit::effect::{Loss, Writes};
 use crate::audit::{Finding, Row, words, worst_loss};
 
+/// A shorter loss after a cut is not mentioned.
+const LATER_MIN_MS: u64 = 1_000;
+
 #[derive(Debug)]
 pub(super) struct Verdict {
     /// It begins with `✓` or `✕`, and has the conditions.
@@ -74,13 +77,23 @@ impl Output<'_> {
             format!("{result}, provided that {}", clauses.join(", and that "))
         };
         let loss = worst_loss(&audit.findings).map(|(finding, row)| {
-            format!("The worst loss is {}, if {}.", row.lost_writes(), finding.failure)
+            let later = self.lost_after_cut(finding, row).map(words::seconds);
+            let later = later.map(|time| format!(", and those of {time} more")).unwrap_or_default();
+            format!("The worst loss is {}{later}, if {}.", row.lost_writes(), finding.failure)
         });
         let cures = provisos.iter().map(|proviso| words::sentence(&proviso.cure));
         Verdict { statement, remarks: loss.into_iter().chain(cures).collect() }
     }
 
-    /// The verdict in one line without names.
+    /// For how many milliseconds after a cut the old master acknowledges writes that it loses.
+    fn lost_after_cut(&self, finding: &Finding, row: &Row) -> Option<u64> {
+        let Loss::Of(lost) = row.summary.loss else { return None };
+        let cut = self.audit.studies[finding.study].typical.schedule.lasts?;
+        let later = lost.as_millis().saturating_sub(cut.as_millis());
+        (row.loses_all_of_cut && later >= LATER_MIN_MS).then_some(later)
+    }
+
+    /// The verdict in short, with its conditions and the worst loss.
     pub(super) fn last_line(&self) -> String {
         let audit = self.audit;
         let is_stop = |finding: &Finding| {
@@ -95,9 +108,15 @@ impl Output<'_> {
         } else {
             "✕ a limit is exceeded".to_owned()
         };
-        let conditions = if self.provisos().is_empty() { "" } else { ", conditionally" };
-        let loss = worst_loss(&audit.findings).map(|(_, row)| row.loss_text());
-        format!("{result}{conditions}; worst loss: {}", loss.as_deref().unwrap_or("none"))
+        let clauses: Vec<String> =
+            self.provisos().into_iter().map(|proviso| proviso.clause).collect();
+        let result = match clauses.join(", and if ") {
+            none if none.is_empty() => result,
+            all if result.starts_with('✓') => format!("✓ only if {all}"),
+            all => format!("{result}, if {all}"),
+        };
+        let loss = worst_loss(&audit.findings).map(|(_, row)| row.lost_writes());
+        format!("{result}; worst loss: {}", loss.as_deref().unwrap_or("none"))
     }
 
     fn unit(&self) -> &'static str {
@@ -132,6 +151,8 @@ impl Output<'_> {
                 }
                 // A shared machine prevents no failure.
                 Condition::Containers { .. } if !passes => {}
+                // An older version causes none.
+                Condition::SinceRedis7 if passes => {}
                 _ => provisos.push(Proviso::of(condition)),
             }
         }
@@ -159,6 +180,11 @@ impl Proviso {
                 let cure = format!("place each {noun} with `--zone`, or as in `--set {option}`");
                 Self { clause, cure }
             }
+            Condition::SinceRedis7 => Self {
+                clause: "the servers run Redis 7 or later".to_owned(),
+                cure: "add the output of `INFO server`: earlier, any `bind` ends protected mode"
+                    .to_owned(),
+            },
             Condition::Unshown { clause, cure } => {
                 Self { clause: clause.clone(), cure: cure.clone() }
             }

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use partitura::Problem;
 use partitura::document::{STDIN, note_read, read_lossy};
 
+use super::line::is_among;
 use super::skipped::Reason;
 use super::{paths, version};
 
@@ -92,11 +93,16 @@ fn load(input: &mut Input) -> Result<(), Problem> {
         return Ok(());
     }
     match read_lossy(path, FILE_BYTES_MAX) {
-        Ok(lossy) if lossy.text.contains('\0') => {}
+        Ok(lossy) if lossy.text.contains('\0') => {
+            let is_meant =
+                input.is_named || is_among(paths::ending(path), "conf cfg yml yaml service");
+            input.skipped = is_meant.then_some(Reason::Binary);
+        }
         Ok(lossy) => {
             let is_script = lossy.text.starts_with("#!/") || paths::ending(path) == "sh";
             input.skipped = is_script.then_some(Reason::Script);
-            input.text = lossy.text;
+            let has_line_feeds = lossy.text.contains('\n');
+            input.text = if has_line_feeds { lossy.text } else { lossy.text.replace('\r', "\n") };
         }
         Err(problem) => {
             let bytes = fs::metadata(path).ok().and_then(|about| usize::try_from(about.len()).ok());

@@ -68,6 +68,9 @@ impl<'a> Line<'a> {
 
     /// An invalid value, which may be a placeholder. `rule` says what is accepted.
     pub(super) fn invalid(self, rule: &str) -> Problem {
+        if self.text.contains('\u{1b}') {
+            return self.problem("this line has color codes", "copy the text without colors");
+        }
         if self.text.contains("{{") || self.text.contains(['$', '<', '%']) {
             let hint = "give the file as it is on the server, with the values filled in";
             return self.problem(format!("{UNFILLED}: {rule}"), hint);

@@ -74,8 +74,11 @@ fn of_inputs(inputs: &[Input]) -> Result<Deployment, Problem> {
     for &sentence in &launches.assumed {
         notes.assume(sentence);
     }
+    for (clause, cure) in &launches.provisos {
+        notes.provided(clause.clone(), cure);
+    }
     let mut sections = configurations(sections, &launches, inputs, &mut notes)?;
-    let versions = Versions::of(inputs);
+    let versions = Versions::of(inputs, &launches.versions);
     let mut used = redis::follow_includes(&mut sections, inputs, &mut notes)?;
     used.extend(sections.iter().flat_map(|section| [section.path, section.start().path]));
     used.extend(launches.absorbed.iter().chain(&launches.projects).map(String::as_str));
@@ -110,7 +113,7 @@ fn of_inputs(inputs: &[Input]) -> Result<Deployment, Problem> {
         systems,
         assumed: notes.sentences(),
         conditions: notes.conditions,
-        warnings: notes.warnings,
+        warnings: Vec::new(),
         not_modeled: notes.not_modeled,
         files_read: used.len().saturating_sub(templates),
         files_skipped: files_skipped + templates,
@@ -157,7 +160,10 @@ fn configurations<'a>(
         let is_deployment = |system: &Found<'_>| {
             let is_left_over =
                 system.kind == Kind::Replication || (has_table && system.kind == Kind::Cluster);
-            system.processes.len() > 1 && (!is_left_over || of_compose.len() == 1)
+            let is_service = |process: &Process| launches.aliases.contains(&process.address.host);
+            system.processes.len() > 1
+                && (!is_left_over || of_compose.len() == 1)
+                && !system.processes.iter().any(is_service)
         };
         if own.iter().any(is_deployment) {
             let paths: BTreeSet<String> =

@@ -18,7 +18,6 @@ pub(super) struct Notes {
     /// The addresses on those hosts that are still in use.
     invented: BTreeSet<Address>,
     pub(super) conditions: Vec<Condition>,
-    pub(super) warnings: Vec<String>,
     pub(super) not_modeled: BTreeSet<String>,
 }
 

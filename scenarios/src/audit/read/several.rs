@@ -6,18 +6,49 @@ use partitura::Problem;
 
 use super::files::Input;
 use super::format::Format;
+use super::paths::folder;
 use super::sections::Section;
 
 const LISTED_MAX: usize = 20;
+const PATHS_MAX: usize = 4;
+/// 100 columns, less a space and the continuation.
+const LINE_MAX: usize = 97;
 /// How many levels of folders are searched.
 const DEPTH_MAX: usize = 3;
 
+/// In a long list, a folder stands for its files unless it has some of another deployment.
+fn arguments<'p>(paths: &'p [String], deployments: &[Vec<String>]) -> Vec<&'p str> {
+    let others: Vec<&String> =
+        deployments.iter().filter(|other| other.as_slice() != paths).flatten().collect();
+    let mut arguments = Vec::new();
+    for path in paths {
+        let parent = folder(path);
+        let is_own = others.iter().all(|other| !other.starts_with(parent));
+        arguments.push(if is_own && paths.len() > PATHS_MAX { parent } else { path.as_str() });
+    }
+    arguments.dedup();
+    arguments
+}
+
+/// A backslash continues a line that is full.
+fn command_line(arguments: &[&str]) -> String {
+    let mut lines = Vec::new();
+    let mut line = "  partitura audit".to_owned();
+    for argument in arguments {
+        let word = shlex::try_quote(argument).unwrap_or_default();
+        if line.len() + word.len() > LINE_MAX {
+            lines.push(std::mem::replace(&mut line, "   ".to_owned()));
+        }
+        line.push(' ');
+        line.push_str(&word);
+    }
+    lines.push(line);
+    lines.join(" \\\n")
+}
+
 /// Each deployment is given by its paths.
 fn commands(deployments: &[Vec<String>]) -> String {
-    let command = |paths: &Vec<String>| {
-        let words = shlex::try_join(paths.iter().map(String::as_str)).unwrap_or_default();
-        format!("  partitura audit {words}")
-    };
+    let command = |paths: &Vec<String>| command_line(&arguments(paths, deployments));
     let mut lines: Vec<String> = deployments.iter().take(LISTED_MAX).map(command).collect();
     if deployments.len() > LISTED_MAX {
         lines.push(format!("  and {} more", deployments.len() - LISTED_MAX));
@@ -90,4 +121,19 @@ fn ancestor(input: &Input, depth: usize) -> Option<&str> {
     let root = input.root.trim_end_matches(is_separator).len();
     let mut ends = input.path.match_indices(is_separator).filter(|&(end, _)| end > root);
     ends.nth(depth - 1).map(|(end, _)| &input.path[..end])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::commands;
+
+    #[test]
+    fn long_command_has_folders_and_continued_lines() {
+        let files = |pattern: &str| -> Vec<String> {
+            (0..12).map(|number| format!("{pattern}{number}.conf")).collect()
+        };
+        let text = commands(&[files("shop/etc/redis-"), files("shop/sentinel-")]);
+        assert!(text.starts_with("  partitura audit shop/etc\n"), "{text}");
+        assert!(text.contains(" \\\n") && text.lines().all(|line| line.len() <= 100), "{text}");
+    }
 }

@@ -17,6 +17,7 @@ const COMMANDS: &str = "`redis-cli cluster nodes`, `cat sentinel.conf`, `cat zoo
 pub(super) enum Reason {
     Document,
     Script,
+    Binary,
     Oversized,
     Template,
     Kubernetes,
@@ -55,6 +56,7 @@ impl Reason {
         match self {
             Self::Document => "Markdown or a table",
             Self::Script => "a script",
+            Self::Binary => "binary (it has a NUL byte)",
             Self::Oversized => "over 8 MB",
             Self::Template => "an unfilled template",
             Self::Kubernetes => "a Kubernetes manifest",
@@ -69,7 +71,9 @@ impl Reason {
             Self::Script => format!(
                 "give a script that starts etcd by name; else give the output of {COMMANDS}"
             ),
-            Self::Oversized => format!("give only the configuration, or the output of {COMMANDS}"),
+            Self::Binary | Self::Oversized => {
+                format!("give only the configuration, or the output of {COMMANDS}")
+            }
             Self::Template => {
                 "give the file as it is on the server, with the values filled in".to_owned()
             }

@@ -27,8 +27,9 @@ const VALKEY_DIRECTIVES: &str =
 pub(super) struct Versions<'a>(Vec<(&'a str, Version)>);
 
 impl<'a> Versions<'a> {
-    pub(super) fn of(inputs: &'a [Input]) -> Self {
-        let mut versions = Vec::new();
+    pub(super) fn of(inputs: &'a [Input], of_images: &'a [(String, Version)]) -> Self {
+        let mut versions: Vec<(&'a str, Version)> =
+            of_images.iter().map(|(path, version)| (path.as_str(), version.clone())).collect();
         for input in inputs.iter().filter(|input| input.skipped != Some(Reason::Script)) {
             let content = lines(&input.path, &input.text).filter(|line| line.has_content());
             versions.extend(content.filter_map(|line| Some((line.path, of_line(line.text)?))));

@@ -10,7 +10,7 @@ use partitura::output::files::Drafts;
 use partitura::sweep::Workers;
 use sim_engine::Duration;
 
-use crate::audit::output::{Limits, Output};
+use crate::audit::output::{Limits, Output, wrapped};
 use crate::audit::{Audit, Request, Seeds};
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::Format;
@@ -108,7 +108,7 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
     let audit = Audit::run(&request, Workers::new(arguments.jobs), &bar);
     bar.finish_and_clear();
     let output = Output {
-        audit: &audit?,
+        audit: &audit.map_err(wrapped)?,
         limits: Limits { outage: arguments.max_outage, loss: arguments.max_loss },
         folder: &folder,
         missing_files: arguments.no_files.then(|| command(arguments)),

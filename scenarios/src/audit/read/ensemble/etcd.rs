@@ -31,6 +31,7 @@ pub(super) fn views<'a>(
 fn configuration<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<View<'a>, Problem> {
     let mut view = View { at: section.start(), ..View::default() };
     let mut settings = Settings::new();
+    let mut local_listener = None;
     for &at in &section.lines {
         let Some((flag, value)) = at.text.split_once('=') else { continue };
         let value = unquoted(value);
@@ -43,6 +44,10 @@ fn configuration<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<View<'a
             "initial-cluster" => read_initial_cluster(&mut view, at, value)?,
             "initial-cluster-state" => view.has_joined = value == "existing",
             "discovery" | "discovery-srv" => view.has_peers = true,
+            "listen-peer-urls" => {
+                let is_local = |url: &str| first_url(at, url).is_ok_and(|peer| peer.is_loopback());
+                local_listener = value.split(',').all(is_local).then_some(at);
+            }
             "advertise-client-urls" => {
                 let client = first_url(at, value)?;
                 view.client_port = Some(client.port);
@@ -59,6 +64,13 @@ fn configuration<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<View<'a
         && view.member(name).is_none()
     {
         return Err(first.at.invalid("`initial-cluster` must list the `name` of its own file"));
+    }
+    if let Some(at) = local_listener
+        && view.members.len() > 1
+        && view.members.iter().any(|member| !member.peer.is_loopback())
+    {
+        let what = "the other members cannot reach the loopback in `listen-peer-urls`";
+        return Err(at.problem(what, "listen on the address of the host, or on 0.0.0.0"));
     }
     view.host = section.host.map(str::to_owned).or(view.host.take());
     view.settings = Some(settings);

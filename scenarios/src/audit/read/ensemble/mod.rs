@@ -3,6 +3,8 @@
 mod etcd;
 mod zookeeper;
 
+use std::collections::BTreeMap;
+
 use partitura::Problem;
 
 use super::address::is_wildcard;
@@ -75,6 +77,12 @@ impl<'a> View<'a> {
         self.members.iter().find(|member| member.name == name)
     }
 
+    /// The host that its content or its path shows.
+    fn own_host(&self) -> Option<&str> {
+        let hosts = self.members.iter().map(|member| member.peer.host.as_str());
+        self.host.as_deref().or_else(|| paths::last_mentioned(self.at.path, hosts))
+    }
+
     fn overlaps(&self, other: &Self) -> bool {
         let is_shared =
             |member: &Member<'_>| other.members.iter().any(|twin| member.shares_address(twin));
@@ -114,6 +122,7 @@ pub(super) fn systems<'a>(
     ] {
         for mut ensemble in ensembles(kind, views, notes)? {
             ensemble.iter_mut().for_each(attribute);
+            check_names(&ensemble)?;
             let Some(list) = agreed_list(kind, &ensemble, notes)? else { continue };
             // kubeadm gives each member a list that ends with itself.
             let can_have_grown = list.has_joined || (list.members.len() == 1 && list.has_peers);
@@ -190,10 +199,22 @@ fn attribute(view: &mut View<'_>) {
     if view.name.is_some() || view.settings.is_none() {
         return;
     }
-    let hosts = view.members.iter().map(|member| member.peer.host.as_str());
-    let host = view.host.as_deref().or_else(|| paths::last_mentioned(view.at.path, hosts));
+    let host = view.own_host();
     let on_host = view.members.iter().filter(|member| Some(member.peer.host.as_str()) == host);
     view.name = only(on_host.map(|member| member.name.clone()));
+}
+
+/// Of two processes with one id, only one can join.
+fn check_names(views: &[View<'_>]) -> Result<(), Problem> {
+    let mut hosts = BTreeMap::new();
+    for view in views.iter().filter(|view| view.origin == Origin::File && view.members.len() > 1) {
+        let Some((name, host)) = view.name.as_ref().zip(view.own_host()) else { continue };
+        if let Some(other) = hosts.insert(name, host).filter(|other| *other != host) {
+            let what = format!("the members on {other} and {host} have the same id or name");
+            return Err(view.at.problem(what, "give each the id or name that the list has for it"));
+        }
+    }
+    Ok(())
 }
 
 /// The view with the members in effect.

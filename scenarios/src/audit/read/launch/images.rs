@@ -7,9 +7,10 @@ use super::machine::Machine;
 use super::snippet::Snippet;
 use super::variables::Variables;
 use super::{Draft, programs};
+use crate::audit::deployment::Version;
 use crate::audit::read::format::Format;
 use crate::audit::read::line::is_among;
-use crate::audit::read::paths::file_name;
+use crate::audit::read::paths::{file_name, folder};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Image {
@@ -32,22 +33,21 @@ const SERVER: &str = "protected-mode no
     appendonly ${REDIS_AOF_ENABLED:-yes}
     save \"\"
     save ${REDIS_RDB_POLICY}
-    requirepass '${REDIS_PASSWORD}'";
+    requirepass \"${REDIS_PASSWORD}\"";
+const MASTER: &str = "masterauth \"${REDIS_PASSWORD}\"";
 const REPLICA: &str = "replicaof ${REDIS_MASTER_HOST} ${REDIS_MASTER_PORT_NUMBER:-6379}
-    masterauth '${REDIS_MASTER_PASSWORD}'
+    masterauth \"${REDIS_MASTER_PASSWORD}\"
     replica-announce-ip ${REDIS_REPLICA_IP}";
-const CLUSTER_NODE: &str = "cluster-enabled yes
-    masterauth '${REDIS_PASSWORD}'";
 const SENTINEL: &str = "protected-mode no
     port ${REDIS_SENTINEL_PORT_NUMBER:-26379}
-    requirepass '${REDIS_SENTINEL_PASSWORD}'
-    sentinel resolve-hostnames ${REDIS_SENTINEL_RESOLVE_HOSTNAMES:-yes}
+    requirepass \"${REDIS_SENTINEL_PASSWORD}\"
+    sentinel resolve-hostnames ${REDIS_SENTINEL_RESOLVE_HOSTNAMES}
     sentinel monitor ${REDIS_MASTER_SET} ${REDIS_MASTER_HOST:-redis} \
         ${REDIS_MASTER_PORT_NUMBER:-6379} ${REDIS_SENTINEL_QUORUM:-2}
     sentinel down-after-milliseconds ${REDIS_MASTER_SET} \
         ${REDIS_SENTINEL_DOWN_AFTER_MILLISECONDS:-60000}
     sentinel failover-timeout ${REDIS_MASTER_SET} ${REDIS_SENTINEL_FAILOVER_TIMEOUT:-180000}
-    sentinel auth-pass ${REDIS_MASTER_SET} '${REDIS_MASTER_PASSWORD}'
+    sentinel auth-pass ${REDIS_MASTER_SET} \"${REDIS_MASTER_PASSWORD}\"
     sentinel announce-ip ${REDIS_SENTINEL_ANNOUNCE_IP}";
 const ZOOKEEPER: &str = "clientPort=${ZOO_PORT:-2181}
     tickTime=${ZOO_TICK_TIME:-2000}
@@ -106,6 +106,19 @@ impl Image {
     }
 }
 
+/// The version in the tag of an image of Redis or Valkey. Third parties number theirs as they like.
+pub(super) fn version(reference: &str) -> Option<Version> {
+    let path = reference.split('@').next()?;
+    let is_official = match Image::of(path) {
+        Image::Redis => matches!(file_name(folder(path)), "" | "docker.io" | "library" | "valkey"),
+        image => matches!(image, Image::BitnamiRedis(_)),
+    };
+    let (name, tag) = file_name(path).split_once(':').filter(|_| is_official)?;
+    let parts = tag.split('-').next()?.split('.');
+    let number = parts.map(|part| part.parse().ok()).collect::<Option<Vec<u32>>>()?;
+    Some(Version { product: if name.starts_with("valkey") { "Valkey" } else { "Redis" }, number })
+}
+
 /// Follows a script that is a part of the image.
 pub(super) fn run_own_script(
     machine: &mut Machine<'_, '_>,
@@ -143,6 +156,41 @@ fn filled(template: &str, variables: &Variables, at: &Snippet) -> Vec<Snippet> {
     template.lines().filter_map(fill).collect()
 }
 
+/// The variables under the names that they have for Redis, and as the templates need them.
+fn bitnami_variables(given: &Variables, at: &Snippet, product: &str) -> Variables {
+    let mut variables = Variables::default();
+    variables.set(
+        "REDIS_MASTER_SET",
+        at.with(if product == "redis" { "mymaster" } else { "myprimary" }),
+    );
+    for (name, value) in &given.0 {
+        let name = name.replace("VALKEY_", "REDIS_").replace("PRIMARY", "MASTER");
+        let text = value.text.as_str();
+        let (name, text) = match name.strip_suffix("_FILE") {
+            // The content of the file replaces the variable, which is earlier in this loop.
+            Some(stem) if !text.is_empty() => (stem, format!("${{{}}}", programs::escaped(text))),
+            _ if name.ends_with("_PASSWORD") => (name.as_str(), programs::escaped(text)),
+            _ if name == "REDIS_RDB_POLICY" => (name.as_str(), text.replace('#', " ")),
+            _ => (name.as_str(), text.to_owned()),
+        };
+        variables.set(name, value.with(text));
+    }
+    variables
+}
+
+/// `redis_validate` in the script of the image.
+fn check_passwords(variables: &Variables, at: &Snippet, is_replica: bool) -> Result<(), Problem> {
+    let allowance = variables.get("ALLOW_EMPTY_PASSWORD");
+    let is_allowed = allowance.is_some_and(|value| !is_among(&value.text, "no false 0"));
+    let lacks = |name: &str| variables.get(name).is_none();
+    if !is_allowed && (lacks("REDIS_PASSWORD") || (is_replica && lacks("REDIS_MASTER_PASSWORD"))) {
+        let hint = "set `REDIS_PASSWORD`, and on a replica `REDIS_MASTER_PASSWORD`; or set \
+                    `ALLOW_EMPTY_PASSWORD=yes`";
+        return Err(at.problem("this image does not start without a password", hint));
+    }
+    Ok(())
+}
+
 fn bitnami_redis(
     machine: &mut Machine<'_, '_>,
     at: &Snippet,
@@ -150,19 +198,7 @@ fn bitnami_redis(
     arguments: &[Snippet],
 ) -> Result<(), Problem> {
     let (product, variant) = folder.split_once('-').unwrap_or((folder, ""));
-    let mut variables = Variables::default();
-    variables.set(
-        "REDIS_MASTER_SET",
-        at.with(if product == "redis" { "mymaster" } else { "myprimary" }),
-    );
-    for (name, value) in &machine.variables.0 {
-        let name = name.replace("VALKEY_", "REDIS_").replace("PRIMARY", "MASTER");
-        let is_policy = name == "REDIS_RDB_POLICY";
-        variables.set(
-            &name,
-            if is_policy { value.with(value.text.replace('#', " ")) } else { value.clone() },
-        );
-    }
+    let variables = bitnami_variables(&machine.variables, at, product);
     let is = |name: &str, values: &str| {
         variables.get(name).is_some_and(|value| is_among(&value.text, values))
     };
@@ -171,13 +207,23 @@ fn bitnami_redis(
         |name: &str| machine.configuration(&at.with(format!("/opt/bitnami/{home}/{name}.conf")));
     let whole = mounted(&format!("mounted-etc/{file}"))?.or(mounted(&format!("etc/{file}"))?);
     let overrides = mounted("mounted-etc/overrides")?;
+    let is_replica = variant.is_empty() && is("REDIS_REPLICATION_MODE", "slave replica");
+    if variant != "sentinel" {
+        check_passwords(&variables, at, is_replica)?;
+    }
     let templates: &[&str] = match variant {
         "sentinel" => &[SENTINEL],
-        "cluster" => &[SERVER, CLUSTER_NODE],
-        _ if is("REDIS_REPLICATION_MODE", "slave replica") => &[SERVER, REPLICA],
+        "cluster" => &[SERVER, MASTER, "cluster-enabled yes"],
+        _ if is_replica => &[SERVER, REPLICA],
+        _ if is("REDIS_REPLICATION_MODE", "master primary") => &[SERVER, MASTER],
         _ => &[SERVER],
     };
+    let resolves = whole.is_none() && variables.get("REDIS_SENTINEL_RESOLVE_HOSTNAMES").is_none();
     let mut lines = whole.unwrap_or_else(|| filled(&templates.join("\n"), &variables, at));
+    // At the place of `monitor`, the default of the image is not reported as a line of a file.
+    let monitor = lines.iter().find(|line| resolves && line.text.contains("sentinel monitor"));
+    let implied = monitor.map(|monitor| monitor.with("sentinel resolve-hostnames yes"));
+    lines.extend(implied);
     lines.extend(overrides.into_iter().flatten());
     if let Some(commands) = variables.get("REDIS_DISABLE_COMMANDS") {
         let disable = |command: &str| commands.with(format!("rename-command {command} \"\""));
@@ -216,7 +262,13 @@ pub(super) fn zookeeper(machine: &mut Machine<'_, '_>, at: &Snippet) -> Result<(
         ),
         _ => ("/conf/zoo.cfg", ZOOKEEPER, "ZOO_MY_ID", "ZOO_SERVERS"),
     };
-    let mounted = machine.configuration(&at.with(file))?;
+    let mut mounted = machine.configuration(&at.with(file))?;
+    // The images of third parties have the file where the archive of ZooKeeper has it.
+    if mounted.is_none()
+        && let Some(other) = machine.in_conf_folder("zoo.cfg")
+    {
+        mounted = machine.configuration(&at.with(other))?;
+    }
     let variables = &machine.variables;
     let mut lines = mounted.unwrap_or_else(|| {
         let mut lines = filled(template, variables, at);

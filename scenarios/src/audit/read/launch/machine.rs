@@ -18,6 +18,7 @@ struct Mount {
     at: Snippet,
     source: PathBuf,
     target: PathBuf,
+    is_read_only: bool,
 }
 
 pub(super) struct Machine<'s, 'a> {
@@ -62,10 +63,37 @@ impl<'s, 'a> Machine<'s, 'a> {
         cleaned(&self.folder.join(path))
     }
 
-    pub(super) fn mount(&mut self, at: &Snippet, source: &Path, target: &str) {
+    pub(super) fn mount(&mut self, at: &Snippet, source: &Path, target: &str, is_read_only: bool) {
         let target = self.resolve(target);
         self.written.remove(&target);
-        self.mounts.push(Mount { at: at.clone(), source: source.to_owned(), target });
+        self.mounts.push(Mount { at: at.clone(), source: source.to_owned(), target, is_read_only });
+    }
+
+    /// The mounts that a path is in, from the top: the innermost, and of equal ones the last.
+    fn covering<'m>(mounts: &'m [Mount], place: &Path) -> Vec<&'m Mount> {
+        let mut covering: Vec<&Mount> =
+            mounts.iter().filter(|mount| place.starts_with(&mount.target)).collect();
+        covering.sort_by_key(|mount| mount.target.as_os_str().len());
+        covering.reverse();
+        covering
+    }
+
+    /// The line that mounts a file, if the file cannot be written.
+    pub(super) fn read_only_mount(&self, path: &str) -> Option<&Snippet> {
+        let top = Self::covering(&self.mounts, &self.resolve(path)).into_iter().next()?;
+        top.is_read_only.then_some(&top.at)
+    }
+
+    pub(super) fn is_written(&self, path: &str) -> bool {
+        self.written.contains_key(&self.resolve(path))
+    }
+
+    /// The path of a file with this name in a folder `conf`, if the file or the folder is mounted.
+    pub(super) fn in_conf_folder(&self, name: &str) -> Option<String> {
+        let ending = Path::new("conf").join(name);
+        let mut paths =
+            self.mounts.iter().flat_map(|mount| [mount.target.clone(), mount.target.join(name)]);
+        paths.find(|path| path.ends_with(&ending)).map(|path| path.to_string_lossy().into_owned())
     }
 
     pub(super) fn read(&mut self, path: &Snippet) -> Result<Option<Vec<Snippet>>, Problem> {
@@ -79,11 +107,7 @@ impl<'s, 'a> Machine<'s, 'a> {
             return copy.map(|input| self.store.take(&input.path, &input.text)).transpose();
         }
         self.store.spend(path, self.mounts.len())?;
-        let mut covering: Vec<&Mount> =
-            self.mounts.iter().filter(|mount| place.starts_with(&mount.target)).collect();
-        // The innermost mount is on top, and of equal ones the last.
-        covering.sort_by_key(|mount| mount.target.as_os_str().len());
-        for mount in covering.into_iter().rev() {
+        for mount in Self::covering(&self.mounts, &place) {
             let inner = place.components().skip(mount.target.components().count());
             let source: PathBuf = mount.source.components().chain(inner).collect();
             if let Some(lines) = self.store.open(&mount.at, &source)? {

@@ -32,10 +32,11 @@ use super::files::Input;
 use super::format::{self, Format, mentions_product};
 use super::line::is_among;
 use super::options::canonical;
-use super::paths::{ending, folder};
+use super::paths::{ending, file_name, folder};
 use super::sections::Section;
 use super::several;
 use super::skipped::Reason;
+use crate::audit::deployment::Version;
 
 /// The configuration of one process. The lines of etcd are `flag=value`.
 #[derive(Clone)]
@@ -77,7 +78,13 @@ pub(super) struct Launches {
     pub(super) projects: Vec<String>,
     /// The hosts that are containers.
     pub(super) containers: BTreeSet<String>,
+    /// All names and addresses of the containers.
+    pub(super) aliases: BTreeSet<String>,
+    /// The version of Redis that the images of a Compose file have, with its path.
+    pub(super) versions: Vec<(String, Version)>,
     pub(super) assumed: Vec<&'static str>,
+    /// The clause and the cure of each condition.
+    pub(super) provisos: Vec<(String, &'static str)>,
 }
 
 pub(super) fn read(sections: &[Section<'_>], inputs: &[Input]) -> Result<Launches, Problem> {
@@ -87,11 +94,13 @@ pub(super) fn read(sections: &[Section<'_>], inputs: &[Input]) -> Result<Launche
     let mut launches = Launches::default();
     let mut projects = Vec::new();
     let mut others = Vec::new();
+    let mut partial = Vec::new();
     for section in of_format(Format::Yaml) {
         for document in documents(section, inputs)? {
-            if compose::services(&document).is_none() {
+            if compose::services(&document).is_none() || is_override(section.path, sections) {
                 others.extend(of_document(&document, &mut store)?);
-            } else if !is_override(section.path, sections) {
+                partial.extend(document.get("services").cloned());
+            } else {
                 let project = project(document, inputs, &mut store);
                 projects.push(
                     project.map_err(|problem| {
@@ -103,6 +112,9 @@ pub(super) fn read(sections: &[Section<'_>], inputs: &[Input]) -> Result<Launche
     }
     projects.retain(|project| !project.is_empty());
     add_projects(projects, &mut launches)?;
+    for services in &partial {
+        note_unapplied(services, &mut launches);
+    }
 
     for unit in of_format(Format::Unit) {
         let is_drop_in =
@@ -141,7 +153,8 @@ fn add_projects(projects: Vec<Project>, launches: &mut Launches) -> Result<(), P
         let paths = |project: &Project| {
             let is_outside = |path: &&String| !path.starts_with(folder(&project.path));
             let outside = project.files.iter().filter(is_outside);
-            std::iter::once(&project.path).chain(outside).cloned().collect::<Vec<String>>()
+            let own = std::iter::once(&project.path).chain(&project.script);
+            own.chain(outside).cloned().collect::<Vec<String>>()
         };
         let deployments: Vec<Vec<String>> =
             groups.iter().map(|group| group.iter().flat_map(paths).collect()).collect();
@@ -157,10 +170,27 @@ fn add_projects(projects: Vec<Project>, launches: &mut Launches) -> Result<(), P
     Ok(())
 }
 
+/// A further Compose file changes the services only if `-f` names it, which no file shows.
+fn note_unapplied(services: &Node, launches: &mut Launches) {
+    let path = &services.at.path;
+    let is_beside = launches.projects.iter().any(|project| folder(project) == folder(path));
+    let has_server = services.entries.keys().any(|name| launches.aliases.contains(name));
+    if is_beside && has_server && launches.absorbed.insert(path.clone()) {
+        let cure = "otherwise give the output of `docker compose -f FILE -f OTHER config`";
+        launches.provisos.push((format!("{} is not applied", file_name(path)), cure));
+    }
+}
+
+/// The files that Compose applies to this one unasked.
+fn overrides(path: &str) -> [String; 2] {
+    let stem = path.rsplit_once('.').map_or(path, |(stem, _)| stem);
+    ["yml", "yaml"].map(|ending| format!("{stem}.override.{ending}"))
+}
+
 /// Whether this Compose file is applied to another one of the input.
 fn is_override(path: &str, sections: &[Section<'_>]) -> bool {
-    let base = path.replace(".override.", ".");
-    base != path && sections.iter().any(|section| section.path == base)
+    let is_base = |section: &Section<'_>| overrides(section.path).iter().any(|other| other == path);
+    path.contains(".override.") && sections.iter().any(is_base)
 }
 
 fn project(
@@ -169,11 +199,10 @@ fn project(
     store: &mut Store<'_>,
 ) -> Result<Project, Problem> {
     let at = document.at.clone();
-    let (stem, ending) = at.path.rsplit_once('.').unwrap_or_default();
-    let path = format!("{stem}.override.{ending}");
     let earlier = std::mem::take(&mut store.used);
-    // Compose applies this file unasked.
-    if let Ok(Some(lines)) = store.open(&at, Path::new(&path)) {
+    let open = |path: String| store.open(&at, Path::new(&path)).ok().flatten();
+    let overriding = overrides(&at.path).into_iter().find_map(open);
+    if let Some(lines) = overriding {
         for other in yaml::documents(&joined(&lines, "\n"))? {
             compose::merge(&mut document, other);
         }

@@ -77,6 +77,13 @@ pub(super) fn redis(
     let mut path = program.path.clone();
     if let Some(file) = file {
         let own = machine.configuration(file)?.ok_or_else(|| missing(file))?;
+        if is_sentinel && let Some(mount) = machine.read_only_mount(&file.text) {
+            let what = "Sentinel does not start with a configuration that is mounted read-only";
+            return Err(mount.problem(what, "mount its folder writable, or start it with a copy"));
+        }
+        if machine.image.is_some() && !machine.is_written(&file.text) {
+            own.iter().try_for_each(check_literal)?;
+        }
         if machine.image.is_none()
             && let Some(first) = own.first()
         {
@@ -94,6 +101,18 @@ pub(super) fn redis(
     Ok(())
 }
 
+/// Redis would take the name of a variable for the password.
+fn check_literal(line: &Snippet) -> Result<(), Problem> {
+    let words = line.line().words();
+    let names = "requirepass masterauth primaryauth auth-pass sentinel-pass";
+    let has_password = words.iter().take(2).any(|word| is_among(word, names));
+    if has_password && words.last().is_some_and(|word| word.starts_with("${")) {
+        let what = "nothing expands the variable in this line: Redis reads the file as it is";
+        return Err(line.problem(what, "fill it in before the start, as `envsubst` does"));
+    }
+    Ok(())
+}
+
 fn missing(file: &Snippet) -> Problem {
     let hint = "give the folder with that file; for a file of the image, mount a copy of it";
     file.problem("the configuration that this command names is not among the files", hint)
@@ -108,13 +127,18 @@ fn directives(arguments: &[Snippet]) -> Vec<Snippet> {
         } else if let Some(line) = lines.last_mut() {
             let is_password = is_among(&line.text, "requirepass masterauth primaryauth");
             line.text = if is_password || text.is_empty() {
-                format!("{} \"{}\"", line.text, text.replace('\\', "\\\\").replace('"', "\\\""))
+                format!("{} \"{}\"", line.text, escaped(text))
             } else {
                 std::mem::take(&mut line.text) + " " + text
             };
         }
     }
     lines
+}
+
+/// A text as it stands between double quotes.
+pub(super) fn escaped(text: &str) -> String {
+    text.replace('\\', "\\\\").replace('"', "\\\"")
 }
 
 /// Replaces each `include` of a file that a container has.

@@ -276,6 +276,7 @@ impl Machine<'_, '_> {
             }
             ("cd", [path]) => self.folder = self.resolve(&path.text),
             ("gosu" | "su-exec", [_, ..]) => return self.execute(&arguments[1..], input),
+            ("sh" | "bash" | "ash" | "dash", []) => self.run(&joined(&input, "\n"))?,
             ("sh" | "bash" | "ash" | "dash" | "." | "source", [first, ..]) => {
                 let is_inline =
                     |word: &Snippet| word.text.starts_with('-') && word.text.contains('c');

@@ -58,18 +58,18 @@ impl<'a> Store<'a> {
     ) -> Result<Option<Vec<Snippet>>, Problem> {
         let place = full(path);
         let input = self.inputs.get(&place).copied();
-        if let Some(input) = input.filter(|input| !input.text.is_empty()) {
-            return self.take(&input.path, &input.text).map(Some);
-        }
         // A link can lead out of the folder.
         let real = place.canonicalize().ok();
         let is_inside = self.roots.iter().any(|root| match (&real, root.canonicalize()) {
             (Some(real), Ok(root)) => real.starts_with(root),
             _ => place.starts_with(root),
         });
-        if !is_inside {
+        if !is_inside && input.is_none_or(|input| !input.is_named) {
             let hint = "give a folder that holds both, or copy the file here and correct its path";
             return Err(at.problem("this refers to a file outside the given folder", hint));
+        }
+        if let Some(input) = input.filter(|input| !input.text.is_empty()) {
+            return self.take(&input.path, &input.text).map(Some);
         }
         if !place.is_file() {
             return Ok(None);

@@ -83,7 +83,9 @@ impl<'t> Reader<'t> {
             // The message of the parser can quote the input.
             Some(Err(error)) => {
                 self.at.number = error.marker().line();
-                Err(self.at.problem("this is not valid YAML", "check the indentation and quotes"))
+                let hint = "check the indentation and quotes, and remove tabs, no-break spaces \
+                            and the fences of Markdown";
+                Err(self.at.problem("this is not valid YAML", hint))
             }
         }
     }

@@ -94,7 +94,7 @@ pub(super) fn parse<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<Sour
         return Err(peer.at.truncated("the last `known-sentinel` has no id"));
     }
     directives.extend(of_sentinel);
-    read_address(&mut source, &directives, "announce")?;
+    read_address(&mut source, &directives, "announce", notes)?;
     access::read(&mut source, &directives)?;
     if is_on(&directives, "resolve-hostnames")? {
         for monitor in &mut source.monitors {
@@ -133,7 +133,7 @@ pub(super) fn read_server<'a>(
     access::read(source, directives)?;
     source.is_cluster = is_on(directives, "cluster-enabled")?;
     let prefix = if source.is_cluster { "cluster-announce" } else { "replica-announce" };
-    read_address(source, directives, prefix)
+    read_address(source, directives, prefix, notes)
 }
 
 fn last<'d, 'a>(directives: &'d [Directive<'a>], name: &str) -> Option<&'d Directive<'a>> {
@@ -153,6 +153,7 @@ fn read_address(
     source: &mut Source<'_>,
     directives: &[Directive<'_>],
     prefix: &str,
+    notes: &mut Notes,
 ) -> Result<(), Problem> {
     for name in [format!("{prefix}-ip").as_str(), "bind"] {
         let Some(directive) = last(directives, name) else { continue };
@@ -163,16 +164,23 @@ fn read_address(
         }
     }
     source.hosts.retain(|host| !address::is_wildcard(host));
+    let announced_ip = last(directives, &format!("{prefix}-ip"));
+    let announced_host = announced_ip.and_then(|directive| address::valid_host(&directive.value()));
+    source.access.announced_loopback = announced_host.filter(|host| address::is_loopback(host));
     let has_tls = is_on(directives, "tls-replication")? || is_on(directives, "tls-cluster")?;
     let preferred = if has_tls { "tls-port" } else { "port" };
     let own = first_port(directives, &[preferred, "port", "tls-port"])?.or(source.port);
     let announced = first_port(directives, &[format!("{prefix}-port").as_str()])?.or(own);
+    if own.is_some() && announced != own {
+        let clause = format!("the port in `{prefix}-port` is forwarded to the process");
+        notes.provided(clause, "check that forwarding, or remove the directive");
+    }
     if source.container.is_none() {
         source.port = announced;
         return Ok(());
     }
     source.port = own;
-    if last(directives, &format!("{prefix}-ip")).is_some() {
+    if announced_ip.is_some() {
         let host = source.hosts.first().cloned();
         source.announced = host.zip(announced).map(|(host, port)| Address { host, port });
     }

@@ -83,8 +83,11 @@ fn replica(
     let free: Vec<&Address> =
         replicas.iter().filter(|replica| is_free(replica, source, alike)).collect();
     let Some(&first) = free.first() else {
+        // After a failover, the file names a server that Sentinels list as a replica.
+        let is_outdated = !known.sentinels.is_empty()
+            && known.replicas.values().any(|listed| listed.contains(master));
         // The same reply is often given in two forms.
-        let is_new = source.origin != Origin::Running || replicas.is_empty();
+        let is_new = !is_outdated && (source.origin != Origin::Running || replicas.is_empty());
         return is_new.then(|| notes.own_host(source.port.unwrap_or(SERVER_PORT)));
     };
     let files = alike.iter().filter(|other| other.master() == Some(master)).count();

@@ -79,7 +79,9 @@ impl<'a> Files<'a> {
 
     /// The files with the longest suffix of the included path, and of those the nearest ones.
     fn named_by(&self, line: Line<'_>) -> Vec<&'a Input> {
-        let pattern = line.words().last().copied().unwrap_or_default();
+        // The file can come from Windows.
+        let pattern = line.words().last().copied().unwrap_or_default().replace('\\', "/");
+        let pattern = pattern.as_str();
         let inputs = self.inputs.iter();
         let mut named: Vec<&'a Input> =
             inputs.filter(|input| self.fits(pattern, line.path, &input.path)).collect();

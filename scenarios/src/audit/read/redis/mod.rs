@@ -60,6 +60,7 @@ pub(super) fn systems<'a>(
     if sources.len() > SECTIONS_MAX {
         return Err(too_large());
     }
+    remove_unlisted_nodes(&mut sources, notes);
     names::unify(&mut sources, notes)?;
     seed::remove_seeds(&mut sources, notes);
     owner::attribute(&mut sources, notes)?;
@@ -73,6 +74,16 @@ pub(super) fn systems<'a>(
         system.processes.sort_by(|one, other| one.address.cmp(&other.address));
     }
     Ok(systems)
+}
+
+/// Without a list of its nodes, a cluster does not keep the Sentinels beside it from being audited.
+fn remove_unlisted_nodes(sources: &mut Vec<Source<'_>>, notes: &mut Notes) {
+    let has_sentinels = sources.iter().any(|source| !source.monitors.is_empty());
+    if has_sentinels && sources.iter().all(|source| source.table.is_none()) {
+        for _node in sources.extract_if(.., |source| source.is_cluster) {
+            notes.assume("The cluster is not audited: no file lists its nodes.");
+        }
+    }
 }
 
 /// A fragment is not in effect if the file of its server does not include it.

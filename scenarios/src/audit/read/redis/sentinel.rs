@@ -12,6 +12,7 @@ use crate::audit::access::Access;
 use crate::audit::deployment::{Address, Kind, Process, Role};
 use crate::audit::read::address::is_ip;
 use crate::audit::read::layers::{self, Layer, Origin};
+use crate::audit::read::line::is_hex;
 use crate::audit::read::notes::Notes;
 use crate::audit::read::{Found, PROCESSES_MAX, only, paths, too_large};
 
@@ -269,6 +270,8 @@ impl<'s, 'a> Group<'s, 'a> {
         Access {
             to_servers: monitor.login.clone(),
             has_unresolved_master: monitor.is_unresolved,
+            // Any other text is a redaction.
+            id: source.id.filter(|id| is_hex(id)).map(str::to_owned),
             ..source.access.clone()
         }
     }

@@ -54,6 +54,8 @@ fn each_mistake_names_its_directive() {
         (LOCKED, LOCKED, AUTH_PASS, None),
         (OPEN, "bind 127.0.0.1 -::1", "", Some(("bind", true))),
         (OPEN, "protected-mode yes", "", Some(("protected-mode", true))),
+        (OPEN, "replica-announce-ip localhost", "", Some(("replica-announce-ip", true))),
+        (OPEN, OPEN, "sentinel announce-ip 127.0.0.1", Some(("sentinel announce-ip", true))),
         (LOCKED, other, AUTH_PASS, Some(("requirepass", true))),
         (LOCKED, "requirepass hunter2", AUTH_PASS, Some(("masterauth", true))),
         (LOCKED, LOCKED, "", Some(("sentinel auth-pass", true))),
@@ -78,6 +80,7 @@ fn missing_file_is_no_missing_password() {
 #[test]
 fn bind_turns_protected_mode_off_before_redis_7() {
     let mut deployment = trio(OPEN, "protected-mode yes", "");
+    assert_eq!(conditions(&deployment.systems[0]), [Condition::SinceRedis7]);
     deployment.systems[0].version = Some(Version { product: "Redis", number: vec![6, 2, 14] });
     assert_eq!(first_barrier(&deployment), None);
 }
@@ -114,7 +117,8 @@ fn sentinels_send_each_other_their_own_password() {
     };
     assert_eq!(with("requirepass hunter2"), None);
     assert_eq!(with("sentinel sentinel-pass hunter2"), None);
-    assert_eq!(with(""), Some(("sentinel sentinel-pass", true)));
+    assert_eq!(with(""), Some(("requirepass", true)));
+    assert_eq!(with("sentinel sentinel-pass hunter3"), Some(("requirepass", true)));
 }
 
 #[test]
@@ -213,4 +217,44 @@ fn cluster_check_has_the_nodes_and_their_slots() {
     {
         assert!(read(&[("check.txt", text)]).unwrap_err().to_string().contains(part));
     }
+}
+
+#[test]
+fn copied_id_keeps_sentinels_apart() {
+    let file = |host: u8| {
+        format!("bind 192.0.2.{host}\nsentinel monitor shop 192.0.2.1 6379 2\nsentinel myid ab12")
+    };
+    let replica = "bind 192.0.2.2\nreplicaof 192.0.2.1 6379".to_owned();
+    let deployment = read(&[("a.conf", file(1)), ("b.conf", file(2)), ("r.conf", replica)]);
+    assert_eq!(first_barrier(&deployment.unwrap()), Some(("sentinel myid", true)));
+}
+
+#[test]
+fn announced_port_is_a_condition_if_it_differs() {
+    assert_eq!(trio(OPEN, "replica-announce-port 7379", "").conditions.len(), 1);
+    assert!(trio(OPEN, "replica-announce-port 6379", "").conditions.is_empty());
+}
+
+#[test]
+fn replica_file_from_before_a_failover_adds_no_process() {
+    let deployment = read(&[
+        ("r.conf", "replicaof 192.0.2.2 6379".to_owned()),
+        ("s.conf", format!("{SENTINEL}sentinel config-epoch shop 1")),
+    ]);
+    assert_eq!(addresses(&deployment.unwrap()).len(), 5);
+}
+
+#[test]
+fn nodes_without_a_list_do_not_hide_the_sentinels() {
+    let node = "port 7000\ncluster-enabled yes";
+    let deployment = of_texts(&[("n.conf", node), ("s.conf", SENTINEL)]).unwrap();
+    assert!(deployment.assumed.concat().contains("The cluster is not audited"));
+    assert!(of_texts(&[("n.conf", node)]).is_err());
+}
+
+#[test]
+fn include_can_have_backslashes() {
+    let conf = "include ..\\etc\\base.conf\nbind 192.0.2.1\nport 6379";
+    let deployment = of_texts(&[("base.conf", "appendonly yes"), ("r.conf", conf)]).unwrap();
+    assert!(!deployment.assumed.concat().contains("`include`"));
 }

@@ -98,11 +98,11 @@ fn copy(operands: &[Snippet], context: &Path, machine: &mut Machine<'_, '_>) {
         let name = file_name(&source.text);
         let path = context.join(source.text.trim_start_matches('/'));
         if name.contains('*') {
-            machine.mount(source, path.parent().unwrap_or(context), &target.text);
+            machine.mount(source, path.parent().unwrap_or(context), &target.text, false);
             continue;
         }
         // The target can be a folder.
-        machine.mount(source, &path, &format!("{}/{name}", target.text));
-        machine.mount(source, &path, &target.text);
+        machine.mount(source, &path, &format!("{}/{name}", target.text), false);
+        machine.mount(source, &path, &target.text, false);
     }
 }

@@ -12,16 +12,17 @@ use self::dockerfile::Start;
 pub(super) use self::network::{groups, place};
 use super::Draft;
 use super::creation::Creation;
-use super::images::Image;
+use super::images::{self, Image};
 use super::machine::{COPY_OUT, Machine};
-use super::snippet::Snippet;
+use super::snippet::{Snippet, statements};
 use super::store::Store;
 use super::variables::Variables;
 use super::yaml::Node;
+use crate::audit::deployment::Version;
 use crate::audit::read::files::Input;
 use crate::audit::read::format::mentions_product;
-use crate::audit::read::line::is_among;
-use crate::audit::read::paths::folder;
+use crate::audit::read::line::{is_among, is_name};
+use crate::audit::read::paths::{file_name, folder};
 use crate::audit::read::skipped::Reason;
 use crate::audit::read::{PROCESSES_MAX, address, too_large};
 
@@ -32,18 +33,26 @@ pub(super) struct Project {
     pub(super) path: String,
     /// The files that its services read.
     pub(super) files: BTreeSet<String>,
+    /// The script or the Makefile that creates its cluster.
+    pub(super) script: Option<String>,
     containers: Vec<Container>,
     creations: Vec<Creation>,
 }
 
 /// A container in which a server runs.
 struct Container {
+    at: Snippet,
     host: String,
     /// All names and addresses under which other containers reach it.
     aliases: Vec<String>,
     /// Each port of the machine, with the port of the container that it leads to.
     published: Vec<(String, String)>,
     is_on_host_network: bool,
+    /// The networks on which names lead to containers. `None` if it uses another's network.
+    networks: Option<BTreeSet<String>>,
+    /// Without this profile, Compose does not start it.
+    profile: Option<String>,
+    version: Option<Version>,
     drafts: Vec<Draft>,
 }
 
@@ -88,6 +97,7 @@ impl Project {
         let mut project = Self {
             path: at.path,
             files: BTreeSet::new(),
+            script: None,
             containers: Vec::new(),
             creations: Vec::new(),
         };
@@ -114,22 +124,31 @@ impl Project {
     pub(super) fn add_creation_of_script(&mut self, inputs: &[Input], store: &mut Store<'_>) {
         let has_nodes =
             self.containers.iter().flat_map(|container| &container.drafts).any(Draft::is_node);
-        let scripts = inputs.iter().filter(|input| {
-            input.skipped == Some(Reason::Script)
-                && input.path.starts_with(folder(&self.path))
-                && input.text.contains("--cluster create")
-        });
+        let creates = |text: &str| text.contains("--cluster create");
+        let mut scripts = Vec::new();
+        for input in inputs.iter().filter(|input| input.path.starts_with(folder(&self.path))) {
+            if !has_nodes || !creates(&input.text) {
+                continue;
+            }
+            if input.skipped == Some(Reason::Script) {
+                scripts.push(Snippet::whole(input));
+            } else if is_among(file_name(&input.path), "Makefile makefile GNUmakefile") {
+                let recipes = statements(&Snippet::whole(input).lines());
+                scripts.extend(recipes.into_iter().filter(|recipe| creates(&recipe.text)));
+            }
+        }
         for script in scripts {
-            if !has_nodes || !self.creations.is_empty() {
+            if !self.creations.is_empty() {
                 return;
             }
             let mut machine = Machine::new(store);
             // If the script cannot be followed, the audit asks for the list of the nodes.
-            if machine.run(&Snippet::whole(script)).is_ok()
+            if machine.run(&script).is_ok()
                 && let Some(creation) = machine.creation
             {
                 self.creations.push(creation);
                 self.files.insert(script.path.clone());
+                self.script = Some(script.path);
             }
         }
     }
@@ -137,13 +156,16 @@ impl Project {
     fn add(&mut self, service: &Service<'_>, store: &mut Store<'_>) -> Result<(), Problem> {
         let Service { name, node, .. } = *service;
         let mut machine = Machine::new(store);
-        if let Err(problem) = service.run(&mut machine) {
-            // The other services of a project are no concern of the audit.
-            let image = node.text("image").map_or("", |image| image.text.as_str());
-            let is_known = machine.image.is_some_and(|image| image != Image::Other);
-            let matters = is_known || mentions_product(name) || mentions_product(image);
-            return if matters { Err(problem) } else { Ok(()) };
-        }
+        let version = match service.run(&mut machine) {
+            Ok(version) => version,
+            Err(problem) => {
+                // The other services of a project are no concern of the audit.
+                let image = node.text("image").map_or("", |image| image.text.as_str());
+                let is_known = machine.image.is_some_and(|image| image != Image::Other);
+                let matters = is_known || mentions_product(name) || mentions_product(image);
+                return if matters { Err(problem) } else { Ok(()) };
+            }
+        };
         self.creations.extend(machine.creation.take());
         if machine.drafts.is_empty() {
             return Ok(());
@@ -162,6 +184,7 @@ impl Project {
                 machine.store.spend_on(&draft.lines)?;
             }
             self.containers.push(Container {
+                at: node.at.clone(),
                 host: if count == 1 { host.clone() } else { format!("{host}-{number}") },
                 aliases: if number == 1 { service.aliases(&host) } else { Vec::new() },
                 published: if number == 1 {
@@ -170,6 +193,9 @@ impl Project {
                     Vec::new()
                 },
                 is_on_host_network: mode == "host",
+                networks: service.networks(mode),
+                profile: service.profile(),
+                version: version.clone(),
                 drafts: machine.drafts.clone(),
             });
         }
@@ -187,7 +213,8 @@ struct Service<'n> {
 }
 
 impl Service<'_> {
-    fn run(&self, machine: &mut Machine<'_, '_>) -> Result<(), Problem> {
+    /// Returns the version of Redis that the image has.
+    fn run(&self, machine: &mut Machine<'_, '_>) -> Result<Option<Version>, Problem> {
         let node = self.node;
         let at = &node.at;
         let mut start =
@@ -237,7 +264,7 @@ impl Service<'_> {
                 at.problem("the files do not show how this service starts its server", COPY_OUT)
             );
         }
-        Ok(())
+        Ok(images::version(&start.image.text))
     }
 
     fn mount(&self, machine: &mut Machine<'_, '_>) {
@@ -248,7 +275,10 @@ impl Service<'_> {
             // Any other source is the name of a volume, which begins empty.
             if source.contains(['/', '\\', '$']) || source.starts_with(['.', '~']) {
                 let target = rest.split(':').next().unwrap_or_default();
-                machine.mount(&volume.at, &beside(&volume.at, source), &format!("/{target}"));
+                let is_read_only = rest.split([':', ',']).skip(1).any(|mode| mode == "ro")
+                    || volume.text("read_only").is_some_and(|value| value.text == "true");
+                let source = beside(&volume.at, source);
+                machine.mount(&volume.at, &source, &format!("/{target}"), is_read_only);
             }
         }
         for config in self.node.list("configs") {
@@ -256,11 +286,20 @@ impl Service<'_> {
             let target = name.with(format!("/{}", config.text("target").unwrap_or(name).text));
             let definition = self.document.get("configs").and_then(|all| all.get(&name.text));
             if let Some(file) = definition.and_then(|node| node.text("file")) {
-                machine.mount(file, &beside(file, &file.text), &target.text);
+                machine.mount(file, &beside(file, &file.text), &target.text, true);
             } else if let Some(content) = definition.and_then(|node| node.text("content")) {
                 machine.write(&target, content.lines());
             }
         }
+    }
+
+    /// Its first profile, unless `.env` activates one.
+    fn profile(&self) -> Option<String> {
+        let active = self.variables.get("COMPOSE_PROFILES").map_or("", |list| list.text.as_str());
+        let profiles = self.node.texts("profiles");
+        let is_active = |profile: &Snippet| active.split(',').any(|name| name == profile.text);
+        let first = profiles.first().filter(|_| !profiles.iter().any(is_active))?;
+        Some(if is_name(&first.text) { first.text.clone() } else { "…".to_owned() })
     }
 
     fn aliases(&self, host: &str) -> Vec<String> {
@@ -319,6 +358,9 @@ fn assign(environment: &Node, outer: &Variables, variables: &mut Variables) {
     for (name, value) in of_map.chain(of_list) {
         if let Some(value) = value.or_else(|| outer.get(name).cloned()) {
             variables.set(name, value);
+        } else if name.contains("PASS") && variables.get(name).is_none() {
+            // The shell that runs Compose has the password.
+            variables.set(name, environment.at.with(format!("${{{name}}}")));
         }
     }
 }

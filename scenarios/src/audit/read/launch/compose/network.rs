@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use partitura::Problem;
 
-use super::{Container, Project};
+use super::{Container, Project, Service, services};
 use crate::audit::deployment::Address;
 use crate::audit::read::address::{self, LOOPBACK, is_loopback, is_wildcard, valid_host};
 use crate::audit::read::format::Format;
@@ -17,6 +17,7 @@ use crate::audit::read::{connected, only};
 const PUBLISHED: &str = "An address with a port that one service publishes is that service.";
 const CREATED: &str = "`redis-cli --cluster create` decides which replica has which master; the \
     output of `CLUSTER NODES` shows what it chose.";
+const PROFILE: &str = "start it with `--profile`, and name it in `COMPOSE_PROFILES` of `.env`";
 
 /// The position of the word with the master's host, in a directive that has one.
 fn master_position(words: &[&str]) -> Option<usize> {
@@ -55,6 +56,29 @@ fn implied_resolution(draft: &Draft) -> Option<Snippet> {
     let is_looked_up = monitor.line().words().get(3).is_some_and(|host| host.ends_with('.'));
     let has_addresses = is_looked_up || references(draft).iter().all(|host| address::is_ip(host));
     has_addresses.then(|| monitor.with("sentinel resolve-hostnames yes"))
+}
+
+impl Service<'_> {
+    pub(super) fn networks(&self, mode: &str) -> Option<BTreeSet<String>> {
+        let mut all = services(self.document).into_iter().flat_map(|map| map.entries.values());
+        let has_links = all.any(|service| service.get("links").is_some());
+        let mut names = BTreeSet::new();
+        match mode {
+            "" => {
+                let map = self.node.get("networks");
+                names.extend(map.into_iter().flat_map(|map| map.entries.keys().cloned()));
+                names.extend(self.node.texts("networks").into_iter().map(|name| name.text));
+                if names.is_empty() {
+                    names.insert("default".to_owned());
+                }
+            }
+            // On Docker's own bridge, only `links` give names.
+            "bridge" => names.extend(has_links.then(|| mode.to_owned())),
+            "none" => {}
+            _ => return None,
+        }
+        Some(names)
+    }
 }
 
 impl Container {
@@ -187,6 +211,34 @@ impl Network<'_> {
         Ok(line.with(renamed.join(" ")))
     }
 
+    /// Containers need a common network if one names the other, or both name a third, or both are
+    /// among the `nodes` of a cluster.
+    fn check_reach(&self, project: &Project, nodes: &BTreeSet<String>) -> Result<(), Problem> {
+        let mut earlier: Vec<(&Container, BTreeSet<String>)> = Vec::new();
+        for container in &project.containers {
+            let Some(networks) = &container.networks else { continue };
+            let named = container.drafts.iter().flat_map(references);
+            let mut hosts: BTreeSet<String> = named.filter_map(|host| self.name(&host)).collect();
+            hosts.insert(container.host.clone());
+            for (other, its_hosts) in &earlier {
+                let are_nodes = nodes.contains(&container.host) && nodes.contains(&other.host);
+                let is_needed =
+                    !hosts.is_disjoint(its_hosts) || (are_nodes && !self.has_used_published);
+                if is_needed && other.networks.as_ref().is_some_and(|its| its.is_disjoint(networks))
+                {
+                    let what = format!(
+                        "`{}` and `{}` share no network on which their names resolve",
+                        container.host, other.host
+                    );
+                    let hint = "give them a common entry in `networks`, and no `network_mode`";
+                    return Err(container.at.problem(what, hint));
+                }
+            }
+            earlier.push((container, hosts));
+        }
+        Ok(())
+    }
+
     fn node(&mut self, at: &Snippet, text: &str) -> Result<Address, Problem> {
         let address = address::parse(at.line(), text)?;
         match self.resolve(&address.host, &address.port.to_string()) {
@@ -225,7 +277,15 @@ pub(in crate::audit::read::launch) fn place(
 
     for project in projects {
         let is_whole = project.has_several() || foreign.is_empty() || foreign.contains(LOOPBACK);
+        network.check_reach(project, &listed)?;
+        let version =
+            only(project.containers.iter().filter_map(|container| container.version.as_ref()));
+        launches.versions.extend(version.map(|version| (project.path.clone(), version.clone())));
         for container in &project.containers {
+            launches.aliases.extend(container.aliases.iter().cloned());
+            if let Some(profile) = &container.profile {
+                launches.provisos.push((format!("the profile `{profile}` is started"), PROFILE));
+            }
             for draft in &container.drafts {
                 let mut draft = draft.clone();
                 if container.is_on_host_network {
