@@ -20,10 +20,9 @@ pub(super) fn divide<'a>(
     density: Density,
 ) -> (Panel<'a>, Option<Panel<'a>>) {
     let is_short = |width: Px| whole.run.pace.usual().filter(|it| whole.axis.width(*it) < width);
-    // The causes of a violation and the steps of an episode need room for their labels.
+    // The steps of an episode need room for their labels.
     let scene = &whole.run.scene;
-    let least = MESSAGE_MIN
-        * if episode::is_about_causes(scene) || episode::is_needed(scene) { 2 } else { 1 };
+    let least = MESSAGE_MIN * if episode::is_needed(scene) { 2 } else { 1 };
     let is_omitted = scene.lesson.omits("lens");
     let lens = match preset {
         _ if is_omitted => None,

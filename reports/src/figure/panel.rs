@@ -10,7 +10,7 @@ use crate::figure::marks;
 use crate::figure::tables::{self, Shot};
 use crate::preset::{Density, Detail, Preset};
 use crate::report::Report;
-use crate::story::{Scene, Story, episode};
+use crate::story::{Scene, Story};
 use crate::svg::sketch::Sketch;
 use crate::svg::{Px, Rect};
 
@@ -120,8 +120,7 @@ impl Panel<'_> {
     /// Of the exchanges that would be steep lines at one place, keeps the most relevant one.
     fn separate_arrows(&mut self) {
         let Run { scene, story, pace, .. } = self.run;
-        // The few causes of a violation may stand closer together.
-        let least = ARROWS_APART / if episode::is_about_causes(scene) { 4 } else { 2 };
+        let least = ARROWS_APART / 2;
         if pace.usual().is_none_or(|delay| self.axis.width(delay) >= least) {
             return;
         }

@@ -96,13 +96,16 @@ impl<'t> Index<'t> {
         self.events[..self.events.partition_point(|event| event.id <= id)].iter().rev().copied()
     }
 
-    /// The input of the step that an event belongs to. An event without one stands for itself.
+    /// The input of the step that an event belongs to. Without one, its first effect stands for it.
     pub(super) fn step_of(&self, event: &'t TraceEvent) -> &'t TraceEvent {
         if is_input(event) {
             return event;
         }
-        let cause = event.cause.and_then(|cause| self.get(cause));
-        cause.filter(|cause| cause.node == event.node).unwrap_or(event)
+        let Some(cause) = event.cause.and_then(|cause| self.get(cause)) else { return event };
+        if cause.node == event.node {
+            return cause;
+        }
+        self.effects(event).next().unwrap_or(event)
     }
 
     /// What a node does in a step, in order. A command of an administrator is no input of its node,

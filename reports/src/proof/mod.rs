@@ -111,13 +111,17 @@ impl<'t> Proof<'t> {
             paths.add_event(&index, step, None);
             paths.add_message(&index, step, None);
         }
-        let bands = faults::of(&index, &paths, violated);
+        // The evidence of an overlap can come later than its begin, but no cause can.
+        let at = shows_at(trace, violated).unwrap_or(violated).at;
+        let mut bands = faults::of(&index, &paths, violated);
+        bands.retain(|band| band.began.at <= at);
         for band in bands.iter().filter(|band| band.is_crash()) {
             for step in [Some(band.began), band.ended].into_iter().flatten() {
                 paths.add_event(&index, step, None);
             }
         }
-        let sentences = sentences::of(&index, &claim, &paths, is_liveness);
+        let mut sentences = sentences::of(&index, &claim, &paths, is_liveness);
+        sentences.retain(|sentence| sentence.step.at <= at);
         Some(Self { index, violated, is_liveness, sides: claim.sides, paths, bands, sentences })
     }
 
@@ -232,11 +236,15 @@ pub struct Drawn {
     pub sides: Vec<(NodeId, String)>,
     /// The drawn steps, and the ends of the drawn messages and faults.
     pub events: Vec<EventId>,
+    /// The times of the faults and of the sentences.
+    pub causes: Vec<Instant>,
 }
 
 /// What the figure of a run draws, if it is a proof.
 pub fn drawn(report: &Report) -> Option<Drawn> {
     let proof = Proof::as_figure(report)?;
     let sides = proof.sides.iter().map(|side| (side.node, side.value.clone())).collect();
-    Some(Drawn { sides, events: page::column_events(&proof).into_keys().collect() })
+    let faults = proof.bands.iter().map(|band| band.began.at);
+    let causes = faults.chain(proof.sentences.iter().map(|sentence| sentence.step.at)).collect();
+    Some(Drawn { sides, events: page::column_events(&proof).into_keys().collect(), causes })
 }

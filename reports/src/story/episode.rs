@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use sim_engine::{Duration, EventKind, Instant, Meaning};
+use sim_engine::{Duration, EventKind, Instant};
 
 use super::scene::Scene;
 use super::window::{Window, before};
@@ -33,17 +33,6 @@ pub(crate) fn is_needed(scene: &Scene<'_>) -> bool {
     let mut begins: Vec<Instant> = faults(scene).iter().map(|fault| fault.from).collect();
     begins.dedup();
     begins.len() > 2 * FAULTS_MAX && !scene.has_captions()
-}
-
-/// True if a failure was found when it happened, among many faults or operations.
-pub(crate) fn is_about_causes(scene: &Scene<'_>) -> bool {
-    // A loss is found after the run, and all events up to it can matter.
-    let meanings = scene.violation.map_or(&[][..], |event| scene.trace.meanings(event));
-    let is_loss = meanings.iter().any(|meaning| matches!(meaning, Meaning::ShowsAt(_)))
-        && meanings.iter().any(|meaning| matches!(meaning, Meaning::LostWrites(_)));
-    scene.failure.is_some_and(|event| event.at < scene.trace.end)
-        && !is_loss
-        && (is_needed(scene) || scene.has_workload())
 }
 
 /// The episode with the most kinds of important events and the fewest faults.

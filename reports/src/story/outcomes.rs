@@ -1,6 +1,6 @@
-//! Captions of operations that do not succeed, and of messages that do not arrive.
+//! Captions of operations that do not succeed.
 
-use sim_engine::{Ending, EventId, EventKind, How, Instant, NodeId};
+use sim_engine::{Ending, EventId, EventKind, Instant, NodeId};
 
 use super::draft::{Draft, Kind};
 use super::scene::{Op, Scene};
@@ -37,18 +37,6 @@ pub(super) fn of_operation(report: &Report, scene: &Scene<'_>, op: &Op<'_>) -> O
 fn is_timed_out(scene: &Scene<'_>, end: EventId) -> bool {
     let cause = scene.causes.get(&end).and_then(|end| scene.causes.get(&end.cause?));
     cause.is_none_or(|cause| matches!(cause.what, EventKind::TimerFired { .. }))
-}
-
-/// The lost messages among the causes of a failure.
-pub(super) fn of_lost_causes(scene: &Scene<'_>) -> impl Iterator<Item = Draft> {
-    let links =
-        scene.chain.links.iter().filter(|it| it.how == How::Lost && scene.failure.is_some());
-    let messages = links.filter_map(|link| scene.message(scene.message_of(link)?));
-    messages.filter(|it| !it.routine && !it.label.is_empty()).map(|it| {
-        let [from, to] = [it.from, it.to].map(|id| words::name(&scene.trace.node_list, id));
-        let sentence = format!("The message “{}” from {from} to {to} is lost.", it.label);
-        draft((it.sent_at, it.id, it.from), sentence, 85, Kind::Loss)
-    })
 }
 
 fn draft(

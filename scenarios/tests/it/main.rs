@@ -49,6 +49,7 @@ mod other_people;
 mod outages;
 mod pages;
 mod pictures;
+mod proofs;
 mod readme;
 mod registries;
 mod regressions;

@@ -125,15 +125,10 @@ impl<'s, 'a> Ranking<'s, 'a> {
             base.bursts.extend(retries);
         }
         if base.streams.is_empty() {
-            let is_brief = detail == Detail::Lesson
-                && episode::is_needed(scene)
-                && !episode::is_about_causes(scene);
+            let is_brief = detail == Detail::Lesson && episode::is_needed(scene);
             base.ops = pick_ops(scene, story, window, if is_brief { OPS_MAX / 2 } else { OPS_MAX });
             let last = story.steps.last().filter(|_| is_brief);
             base.ops.retain(|i| last.is_none_or(|step| scene.ops[*i].from <= step.at));
-        }
-        if detail == Detail::Lesson && episode::is_about_causes(scene) {
-            base.ops.retain(|i| pick::is_cause(scene, &scene.ops[*i]));
         }
         let decisive = decisive::messages(scene);
         let mut ops = decisive::ops(scene, &decisive);

@@ -29,10 +29,9 @@ pub(super) fn hide(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
     }
 }
 
-/// True if a violation would not stand out among its consequences, or among random faults.
+/// True if a violation would not stand out among its consequences.
 pub(super) fn is_crowded(scene: &Scene<'_>) -> bool {
-    (scene.failure.is_none() && violations(scene.trace).count() >= 3)
-        || episode::is_about_causes(scene)
+    scene.failure.is_none() && violations(scene.trace).count() >= 3
 }
 
 /// Keeps the exchanges that cause a step directly, and the messages of clients.

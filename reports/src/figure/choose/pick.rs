@@ -73,13 +73,6 @@ pub(super) fn pick_ops(
     scored.into_iter().map(|(_, i)| i).collect()
 }
 
-/// True if the client of an operation has an event of the causal chain during it.
-pub(super) fn is_cause(scene: &Scene<'_>, op: &Op<'_>) -> bool {
-    let ids = scene.chain.events.iter().chain(&scene.chain.witness);
-    let mut events = ids.filter_map(|id| scene.causes.get(id));
-    events.any(|event| event.node.is_some_and(|node| is_open(op, node, event.at)))
-}
-
 fn ending_score(op: &Op<'_>) -> i32 {
     match op.end.map(|(_, _, ending)| ending) {
         Some(Ending::Ok(_)) => 0,

@@ -12,7 +12,7 @@ use super::{owners, rows};
 use crate::figure::choose::Chosen;
 use crate::sort::IntoSet;
 use crate::story::holdings::Holding;
-use crate::story::{Scene, episode, sides, words};
+use crate::story::{Scene, sides, words};
 
 /// A log entry: index, value, epoch.
 pub(crate) type Entry = (u64, String, u64);
@@ -89,10 +89,7 @@ pub(crate) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
         });
     }
     let divergence = greatest_divergence(scene, chosen);
-    if let Some(event) = scene.failure.filter(|_| episode::is_about_causes(scene)) {
-        let at = Instant::from_nanos(event.at.nanos().saturating_sub(1));
-        shots = vec![shot(scene, at, "just before the violation")];
-    } else if let Some(at) = divergence
+    if let Some(at) = divergence
         && before.is_none_or(|before| before < at)
         && at < chosen.end_shot
     {

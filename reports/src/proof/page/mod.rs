@@ -27,6 +27,8 @@ const MARGIN: Px = 280;
 const WIDTH_MIN: Px = 10_000;
 /// The distances of lanes, tried in this order until all texts have room.
 const PITCHES: [Px; 4] = [950, 1_200, 1_450, 1_750];
+/// The room for sentences above the first lane and below the last one.
+const MARGIN_MAX: Px = 850;
 const NAME_WIDTH_MAX: Px = 1_700;
 
 /// A drawn proof.
@@ -120,7 +122,8 @@ impl Page<'_, '_> {
         let mut below = 200;
         for node in &self.lanes {
             let half = ends::height(self.proof, *node, &self.lanes) / 2;
-            y += if lanes.is_empty() { pitch * 7 / 10 } else { pitch }.max(below + half + 100);
+            y += if lanes.is_empty() { (pitch * 6 / 10).min(MARGIN_MAX) } else { pitch }
+                .max(below + half + 100);
             below = half;
             lanes.insert(*node, y);
             let (name, role) = lane_head(self.proof, *node);
@@ -128,7 +131,7 @@ impl Page<'_, '_> {
             frame.write(&name, (x, y - 30), Style::new(Font::LANE, Token::Ink).ending());
             frame.write(&role, (x, y + 130), Style::new(Font::KIND, Token::Muted).ending());
         }
-        let bottom = y + (pitch * 6 / 10).max(below + 120);
+        let bottom = y + (pitch * 6 / 10).min(MARGIN_MAX).max(below + 120);
         let right = self.width - MARGIN - ends::WIDTH;
         let area = Rect::new(self.left, top, right - self.left, bottom - top);
         let layers = Plot { proof: self.proof, columns: &self.columns, lanes: &lanes, area }.draw();
@@ -171,14 +174,15 @@ impl Page<'_, '_> {
         let result = report.outcome.invariants.iter().find(|result| result.name == invariant);
         let violation = result.and_then(|result| result.violation.as_ref());
         let at = words::moment(violation.map_or(self.proof.violated.at, |found| found.at));
-        let is_titled = report.subject.is_some() || !report.is_met();
-        let what = if is_titled {
-            format!("the rule: {}", report.short(invariant))
-        } else {
-            words::first_clauses(self.proof.why())
-        };
         let system = report.subtitle.first().unwrap_or(&report.system);
-        let mut parts = vec![system.clone(), format!("{invariant} is violated at {at}: {what}")];
+        let mut parts = vec![system.clone()];
+        if self.is_failure() {
+            parts.push(format!("{invariant} is violated at {at}"));
+            parts.push(format!("it requires: {}", report.short(invariant)));
+        } else {
+            let why = words::first_clauses(self.proof.why());
+            parts.push(format!("{invariant} is violated at {at}: {why}"));
+        }
         parts
             .extend(violation.and_then(|found| Some(format!("known limit: {}", found.exemption?))));
         let lines = wrap(&parts.join(" · "), Font::SUBTITLE, room, 3);

@@ -32,8 +32,6 @@ pub(super) enum Kind {
     DiskFailure,
     Wipe,
     Operation,
-    /// A lost message.
-    Loss,
     Violation,
 }
 
@@ -73,9 +71,9 @@ impl Draft {
         [Kind::ScenarioStep, Kind::ScenarioFact, Kind::Lesson].contains(&self.kind)
     }
 
-    /// The order of the story. Losses and violations follow the events that caused them.
-    pub(super) fn order(&self) -> (Instant, [bool; 2], EventId) {
-        (self.at, [Kind::Violation, Kind::Loss].map(|kind| self.kind == kind), self.event)
+    /// The order of the story. Violations follow the events that caused them.
+    pub(super) fn order(&self) -> (Instant, bool, EventId) {
+        (self.at, self.kind == Kind::Violation, self.event)
     }
 
     /// True if `caption` is simultaneous or slightly later.
@@ -138,7 +136,6 @@ pub(super) fn all(report: &Report, scene: &Scene<'_>, valid_until: Instant) -> V
         drafts.add_event(event);
     }
     drafts.list.extend(scene.ops.iter().filter_map(|op| outcomes::of_operation(report, scene, op)));
-    drafts.list.extend(outcomes::of_lost_causes(scene));
     for (event, node) in recovery::catch_ups(scene) {
         let name = words::name(&scene.trace.node_list, node);
         let sentence = format!("{name} has caught up: it has the entries that it missed.");
@@ -216,8 +213,7 @@ impl<'a> Drafts<'_, 'a> {
             if matches!(draft.sign, Some(Sign::Crash | Sign::Split | Sign::Pause)) {
                 draft.score = draft.score.max(DECISIVE);
             }
-            if !matches!(draft.kind, Kind::Fact(_) | Kind::CaughtUp | Kind::Operation | Kind::Loss)
-            {
+            if !matches!(draft.kind, Kind::Fact(_) | Kind::CaughtUp | Kind::Operation) {
                 return true;
             }
             (draft.score, draft.repeat_cost) = (DECISIVE, 0);

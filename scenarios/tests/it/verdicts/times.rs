@@ -20,7 +20,7 @@ fn terminal_figure_and_json_have_the_same_time() {
         let results = outcome["invariants"].as_array().unwrap().iter();
         let first = results.filter_map(|result| result["at_ms"].as_f64()).reduce(f64::min).unwrap();
         assert!(first < outcome["simulated_ms"].as_f64().unwrap(), "{name}");
-        let at = format!("at {} ms: ", first.round());
+        let at = format!("at {} ms", first.round());
         assert!(text.contains(&at) && figure.contains(&at), "{name}: {at}\n{text}");
     }
 }
