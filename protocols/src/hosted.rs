@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use sim_engine::{Duration, Node, NodeList, Recovery, Role, SetupError, SetupPart};
+use sim_engine::{Duration, Node, NodeList, Recovery, Role, SetupError, SetupPart, Wait};
 
 use crate::kit::of_kind;
 use crate::kit::quorum::majority;
@@ -11,6 +11,8 @@ use crate::zab::ZabConfig;
 /// The range of periods and timeouts. Shorter ones would fill a run with timers, and sums of longer
 /// ones could overflow.
 pub(crate) const PERIOD: RangeInclusive<Duration> = Duration::millis(10)..=Duration::secs(86_400);
+/// The ticks in a session timeout, unless they would be longer than ZooKeeper's default.
+const TICKS_IN_SESSION: u64 = 5;
 
 /// One of `parts` equal parts of a time.
 pub(crate) const fn share(time: Duration, parts: u64) -> Duration {
@@ -19,7 +21,7 @@ pub(crate) const fn share(time: Duration, parts: u64) -> Duration {
 
 /// An ensemble that grants this session timeout. Below 10 s, its other times shrink with it.
 pub(crate) fn zookeeper(session_timeout: Duration) -> ZabConfig {
-    let tick_time = share(session_timeout, 5).min(Duration::secs(2));
+    let tick_time = share(session_timeout, TICKS_IN_SESSION).min(Duration::secs(2));
     ZabConfig {
         tick_time,
         session_timeout,
@@ -27,6 +29,33 @@ pub(crate) fn zookeeper(session_timeout: Duration) -> ZabConfig {
         client_backoff: share(tick_time, 2),
         ..ZabConfig::default()
     }
+}
+
+/// The time of an embedded ZooKeeper from which the length of a wait derives.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Basis {
+    /// The session timeout that the client has asked for.
+    Session,
+    Tick,
+}
+
+impl Basis {
+    pub(crate) fn of(wait: &Wait, config: &ZabConfig) -> Option<Self> {
+        let is_granted = config.granted(config.session_timeout) == config.session_timeout;
+        match wait.embedded_setting.as_ref()?.0 {
+            "sessionTimeout" if is_granted => Some(Self::Session),
+            "sessionTimeout" | "tickTime" | "syncLimit" | "initLimit" | "client_backoff" => {
+                Some(Self::Tick)
+            }
+            _ => None,
+        }
+    }
+}
+
+/// Returns `true` if a wait in an ensemble of [`zookeeper`] shrinks with the session timeout.
+pub(crate) fn follows_session_timeout(wait: &Wait, config: &ZabConfig) -> bool {
+    let is_scaled = config.tick_time == share(config.session_timeout, TICKS_IN_SESSION);
+    Basis::of(wait, config).is_some_and(|basis| basis == Basis::Session || is_scaled)
 }
 
 /// Checks that each of these roles has a node.

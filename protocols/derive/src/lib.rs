@@ -72,7 +72,14 @@ pub fn derive_message(input: TokenStream) -> TokenStream {
 /// value; the field converts to `u64` and has a default. An enum with the variants `Retry` and
 /// `GiveUp` also implements `kit::ClientTimers`.
 ///
-/// `#[timer(means = Meaning::Workload)]` on a variant declares a `Meaning`.
+/// | `#[timer(...)]` on a variant | meaning |
+/// |---|---|
+/// | `means = Meaning::Workload` | a `Meaning` |
+/// | `deadline = "{node} waits for a heartbeat"` | its `Wait`; also `attempt`, `pause` |
+/// | `by = lease_term` | the field of the settings that decides this wait |
+///
+/// With waits, the enum needs `#[timer(of = Lease)]`, the protocol whose `SPELLINGS` name the
+/// settings. It gets the method `wait(self, config)`, which `kit::Service::wait` can call.
 #[proc_macro_derive(Timer, attributes(timer))]
 pub fn derive_timer(input: TokenStream) -> TokenStream {
     expand(timer::derive, input, Exporter::Direct)

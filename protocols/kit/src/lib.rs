@@ -65,7 +65,7 @@ pub use script::{script_node, script_nodes, script_nodes_with};
 pub use service::{Cx, EventOf, Out, Service, ServiceNode};
 pub use setup::{check_clients, of_kind, only_node};
 pub use store::{Machine, REFUSALS, Record, Sessions, StateDigest, Store};
-pub use waits::{lack_of_voters, wait_for_connection, wait_for_reply, wait_to_retry};
+pub use waits::{lack_of_voters, name_setting, wait_for_connection, wait_for_reply, wait_to_retry};
 
 // For the code of the derive `Settings`.
 #[doc(hidden)]

@@ -2,9 +2,39 @@
 
 #![expect(clippy::needless_pass_by_value, reason = "callers collect nodes only for a caption")]
 
-use sim_engine::{NodeId, Wait, WaitKind};
+use sim_engine::{Duration, NodeId, Spellings, Unit, Wait, WaitKind};
 
 use crate::caption;
+
+/// Names the field of the settings that decides a wait, as the real system of a protocol spells it:
+/// `by_setting!(wait, Hdfs, config.write_timeout)`.
+#[macro_export]
+macro_rules! by_setting {
+    ($wait:expr, $protocol:ty, $config:ident.$field:ident $(,)?) => {
+        $crate::name_setting(
+            $wait,
+            &<$protocol as $crate::__engine::Protocol>::SPELLINGS,
+            stringify!($field),
+            $config.$field,
+        )
+    };
+}
+
+/// Names the setting that decides a wait: by its first option, or by its path if no option has the
+/// same value.
+pub fn name_setting(
+    wait: Wait,
+    spellings: &Spellings,
+    setting: &'static str,
+    value: Duration,
+) -> Wait {
+    let spelling = spellings.options.iter().find(|spelling| spelling.setting == setting);
+    match spelling.map(|spelling| (spelling.option, spelling.unit)) {
+        Some((option, Unit::Millis)) => wait.by_millis(option, value),
+        Some((option, Unit::Seconds | Unit::Micros | Unit::Word)) => wait.by_time(option, value),
+        _ => wait.by_time(setting, value),
+    }
+}
 
 /// A node waits for the reply to a request, and then gives up that attempt.
 pub fn wait_for_reply(peer: NodeId) -> Wait {

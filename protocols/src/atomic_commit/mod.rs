@@ -238,6 +238,10 @@ impl Service for Server {
     fn disk_view(log: &Log) -> Option<NodeView> {
         view::disk_view(log)
     }
+
+    fn wait(&self, cx: &Cx<'_>, alarm: Alarm) -> Option<sim_engine::Wait> {
+        alarm.wait(cx.config())
+    }
 }
 
 const LEXICON: Lexicon = Lexicon { epoch: "decision", epoch_sign: "", cells: "Logs" };

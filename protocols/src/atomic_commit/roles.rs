@@ -73,18 +73,25 @@ impl Role for CommitRole {
 
 /// The timers, most of them one per transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Timer)]
+#[timer(of = super::TwoPhaseCommit)]
 pub enum Alarm {
     /// Timeout of a coordinator for votes, or for acknowledgements of a pre-commit.
+    #[timer(deadline = "{node} waits for the replies of the participants", by = vote_timeout)]
     Votes(Txn),
     /// A coordinator repeats its decision.
+    #[timer(pause = "{node} pauses before it tries again", by = resend)]
     Resend(Txn),
     /// A participant in doubt sends inquiries.
+    #[timer(pause = "{node} waits in doubt until its next inquiry")]
     Doubt(Txn),
     /// A participant has been in doubt for `doubt_max`.
+    #[timer(deadline = "{node} waits in doubt for a decision", by = doubt_max)]
     DoubtMax(Txn),
     /// Timeout of a transaction for a lock.
+    #[timer(deadline = "{node} waits for a lock", by = lock_timeout)]
     Lock(Txn),
     /// Timeout for the replies to inquiries.
+    #[timer(attempt = "{node} waits for the replies to its inquiries", by = collect_timeout)]
     Collect(Txn),
     /// A client repeats its request.
     Retry,

@@ -2,7 +2,7 @@
 
 use sim_engine::Ending;
 
-use super::message::{Query, Return};
+use super::message::{Query, Return, Timer};
 use super::requests::Calls;
 use super::serf::Serf;
 use super::{Agent, Cx, Event, Out};
@@ -23,6 +23,11 @@ impl Router<Agent> for Lookups {
     fn send(&mut self, cx: &mut Cx<'_>, _: &Pending, out: &mut Out) {
         let mode = cx.node_spec().role.consistency().unwrap_or(cx.config().consistency);
         self.calls.call(cx, Query::Lookup(mode), out);
+    }
+
+    fn wait(&self, cx: &Cx<'_>, timer: Timer) -> Option<sim_engine::Wait> {
+        let Timer::Consul(alarm) = timer else { return None };
+        alarm.wait(cx.config())
     }
 
     fn on_event(

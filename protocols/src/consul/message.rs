@@ -62,16 +62,21 @@ pub enum Return {
 
 /// The timers of an agent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, kit::Timer)]
+#[timer(of = super::Consul)]
 pub enum Alarm {
     /// A client repeats a lookup that its agent has not ended.
     Retry,
     /// A client gives up.
     GiveUp,
     /// An agent tries the next server.
+    #[timer(attempt = "{node} waits before it tries the next server", by = retry_interval)]
     Call,
     /// The agent of an instance writes its service.
+    #[timer(pause = "{node} waits until it writes its service again")]
     Sync,
     /// The leader checks its contact to a majority.
+    #[timer(pause = "{node} waits until it checks its contact to a majority")]
+    #[timer(by = election_timeout)]
     Lease,
     /// An agent probes the next member.
     Probe,

@@ -55,15 +55,19 @@ pub enum Message {
 
 /// A timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, kit::Timer)]
+#[timer(of = super::Dynamo)]
 pub enum Alarm {
     /// A client repeats its request.
     Retry,
     /// A client gives up.
     GiveUp,
     /// A server delivers its hints.
+    #[timer(pause = "{node} waits until its next delivery of hints", by = handoff_interval)]
     Handoff,
     /// A server compares its keys with those of another home.
     AntiEntropy,
     /// Other servers stand in for the homes that have not replied in this round.
+    #[timer(deadline = "{node} waits for the homes of a key before others stand in")]
+    #[timer(by = stand_in_after)]
     StandIn(u64),
 }

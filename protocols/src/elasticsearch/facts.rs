@@ -111,6 +111,7 @@ pub enum Fact {
     /// A copy begins to act as primary.
     #[fact(weight = 68, topics = STATES)]
     #[fact(caption = "{node} acts as primary of shard {shard}, in primary term {term}.")]
+    #[fact(means = Meaning::Unblocks)]
     BecamePrimary { shard: ShardId, term: u64, no_ops: u64 },
     /// The master has rejected a report of a primary with an earlier term.
     #[fact(weight = 83, caption = "{node} learns that it is no longer primary of shard {shard}.")]

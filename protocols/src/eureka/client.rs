@@ -56,4 +56,8 @@ impl Router<Process> for Cache {
         }
         Next::Wait
     }
+
+    fn wait(&self, cx: &Cx<'_>, alarm: Alarm) -> Option<sim_engine::Wait> {
+        alarm.wait(cx.config())
+    }
 }

@@ -68,6 +68,7 @@ impl Message {
 
 /// A timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, kit::Timer)]
+#[timer(of = super::Eureka)]
 pub enum Alarm {
     /// A client repeats a lookup.
     Retry,
@@ -77,20 +78,25 @@ pub enum Alarm {
     #[timer(means = Meaning::Workload)]
     Lookup,
     /// A call has no answer.
+    #[timer(attempt = "{node} waits for a reply", by = request_timeout)]
     Request,
     /// An instance sends a heartbeat.
+    #[timer(pause = "{node} waits until its next heartbeat", by = renewal_interval)]
     Heartbeat,
     /// A client, or a starting server, fetches the list.
     Fetch,
     /// A server that has started empty begins to answer fetches.
+    #[timer(deadline = "{node} refuses fetches after it has started empty", by = wait_when_empty)]
     AllowAccess,
     /// The window in which a server counts heartbeats ends.
     Window,
     /// A server counts the instances that it expects.
     Recount,
     /// A server evicts expired leases.
+    #[timer(pause = "{node} waits until its next eviction", by = eviction_interval)]
     Eviction,
     /// A server refreshes its cache.
+    #[timer(pause = "{node} waits until it refreshes its cache", by = cache_interval)]
     Cache,
     /// A server sends a batch to the peer with this number, or repeats it.
     Batch(u16),

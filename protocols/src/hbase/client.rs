@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Duration, Ending, LinkId, NodeId};
+use sim_engine::{Duration, Ending, LinkId, NodeId, Wait};
 
 use super::facts::Fact;
 use super::message::Message;
@@ -11,8 +11,11 @@ use super::mutants::CLIENT_KEEPS_LOCATION;
 use super::roles::{HbaseRole, Port};
 use super::state::{META_SERVER, Region, znode};
 use super::timers::{Alarm, Timer};
-use super::{Cx, Event, Out, Server, Zookeeper};
-use crate::kit::{Answer, ClientOptions, ClientTimers, Next, Pending, Response, Router};
+use super::{Cx, Event, Hbase, Out, Server, Zookeeper, waits};
+use crate::kit::{
+    Answer, ClientOptions, ClientTimers, Next, Pending, Response, Router, by_setting,
+    wait_for_connection, wait_for_reply, wait_to_retry,
+};
 use crate::vec_map::VecMap;
 use crate::zab;
 use crate::znodes::{News, Znodes, addressee};
@@ -107,6 +110,7 @@ impl Locator {
         let Some(event) = Zookeeper::event(event) else { return Next::Wait };
         let news = self.znodes.step(&Zookeeper, cx, &config, event, out);
         self.znodes.flush(&Zookeeper, cx, &config, out);
+        out.revise_waits(|wait| waits::of_zookeeper(cx.config(), wait));
         let found = match news {
             Some(News::Read(_, found)) => found.and_then(addressee),
             Some(News::SessionExpired) => None,
@@ -150,6 +154,24 @@ impl Router<Server> for Locator {
         } else if self.znodes.is_idle() {
             self.znodes.read(znode(META_SERVER));
             self.znodes.flush(&Zookeeper, cx, &cx.config().zookeeper(), out);
+        }
+    }
+
+    /// The timer `retry` ends either a call or the pause after an error.
+    fn wait(&self, cx: &Cx<'_>, timer: Timer) -> Option<Wait> {
+        let config = cx.config();
+        let Timer::Hbase(alarm) = timer else { return None };
+        let server = self.awaited.map(|call| call.server);
+        let is_pausing = server.is_none() && self.znodes.is_idle();
+        let for_call = || server.map_or_else(waits::for_location, wait_for_reply);
+        match alarm {
+            Alarm::Retry if is_pausing => {
+                Some(by_setting!(wait_to_retry(), Hbase, config.client_pause))
+            }
+            Alarm::Retry => Some(by_setting!(for_call(), Hbase, config.client_retry)),
+            Alarm::GiveUp => Some(by_setting!(for_call(), Hbase, config.client_give_up)),
+            Alarm::Connect => server.map(wait_for_connection),
+            _ => None,
         }
     }
 

@@ -23,6 +23,7 @@ pub enum Fact {
     WalRenamed { server: NodeId },
     /// A server can no longer extend its WAL file.
     #[fact(weight = 78, caption = "{node} closes the open WAL file of {server}.")]
+    #[fact(means = Meaning::Unblocks)]
     LeaseRecovered { server: NodeId },
     /// The edits of a server are in the directories of their regions.
     #[fact(weight = 80, caption = "{node} has split the WAL of {server} by region.")]
@@ -35,6 +36,7 @@ pub enum Fact {
     EditsReplayed { region: Region, puts: u64 },
     /// A RegionServer serves a region.
     #[fact(weight = 84, caption = "{node} opens {region}.")]
+    #[fact(means = Meaning::Unblocks)]
     RegionOpened { region: Region },
     /// A RegionServer has flushed a region that moves.
     #[fact(weight = 68, caption = "{node} has flushed and closed {region}.")]

@@ -37,6 +37,7 @@ mod roles;
 mod server;
 mod state;
 mod timers;
+mod waits;
 
 pub use admin::Admin;
 pub use config::HbaseConfig;

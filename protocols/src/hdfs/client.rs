@@ -1,5 +1,7 @@
 //! How a client finds the active NameNode (`ConfiguredFailoverProxyProvider`): by trying both.
 
+use sim_engine::NodeId;
+
 use super::roles::NAME_NODE;
 use super::{Cx, Event, Out, Server};
 use crate::kit::{ClientOptions, Next, Pending, Router, Servers, of_kind};
@@ -24,6 +26,14 @@ impl Router<Server> for FailoverProxy {
 
     fn timed_out(&mut self, _: &Pending) {
         self.0.advance();
+    }
+
+    fn addressee(&self) -> Option<NodeId> {
+        <Servers as Router<Server>>::addressee(&self.0)
+    }
+
+    fn is_refused(&self) -> bool {
+        <Servers as Router<Server>>::is_refused(&self.0)
     }
 
     fn on_event(

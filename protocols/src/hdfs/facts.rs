@@ -35,7 +35,7 @@ pub enum Fact {
     #[fact(weight = 86, caption = "{node} refuses epoch {epoch}: it has promised {promised}.")]
     EpochRefused { epoch: u64, promised: u64 },
     /// A NameNode skips a JournalNode until the next segment.
-    #[fact(weight = 55, caption = "{node} skips {journal} until the next segment.")]
+    #[fact(weight = 76, caption = "{node} skips {journal} until the next segment.")]
     JournalOutOfSync { journal: NodeId },
     /// A NameNode serves clients.
     #[fact(weight = 90, caption = "{node} becomes active, in epoch {epoch}.")]

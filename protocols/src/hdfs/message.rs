@@ -89,15 +89,17 @@ pub(super) enum Call {
 
 impl Call {
     pub(super) const fn timeout(&self, config: &HdfsConfig) -> Duration {
+        if self.is_of_recovery() { config.recovery_timeout } else { config.write_timeout }
+    }
+
+    pub(super) const fn is_of_recovery(&self) -> bool {
         match self {
-            Self::Journal { .. } | Self::StartLogSegment { .. } | Self::GetEdits { .. } => {
-                config.write_timeout
-            }
+            Self::Journal { .. } | Self::StartLogSegment { .. } | Self::GetEdits { .. } => false,
             Self::GetJournalState
             | Self::NewEpoch { .. }
             | Self::PrepareRecovery { .. }
             | Self::AcceptRecovery(_)
-            | Self::FinalizeLogSegment { .. } => config.recovery_timeout,
+            | Self::FinalizeLogSegment { .. } => true,
         }
     }
 }

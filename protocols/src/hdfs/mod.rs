@@ -37,6 +37,7 @@ mod mutants;
 mod roles;
 mod server;
 mod timers;
+mod waits;
 
 pub use admin::Admin;
 pub use config::{FencingMethod, HdfsConfig};

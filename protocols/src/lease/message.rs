@@ -58,14 +58,18 @@ text_details!(Item);
 
 /// A timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, kit::Timer)]
+#[timer(of = super::Lease)]
 pub enum Alarm {
     /// A client repeats its request.
     Retry,
     /// A client gives up.
     GiveUp,
     /// The leases from before a restart of the server have ended.
+    #[timer(deadline = "{node} waits until the leases from before its restart have ended")]
+    #[timer(by = lease_term)]
     Grace,
     /// This lease ends.
+    #[timer(deadline = "{node} waits until a lease ends", by = lease_term)]
     Lease(u64),
 }
 

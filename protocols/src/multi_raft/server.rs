@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use sim_engine::{
     Effects, Event, Key, LedShards, Meaning, Never, Node, NodeId, NodeList, NodeView, RoleClass,
-    Row, Standing, StepContext, Ticket, Tone, embed,
+    Row, Standing, StepContext, Ticket, Tone, Wait, embed,
 };
 
 use super::admin::Admin;
@@ -51,6 +51,15 @@ struct Replica {
 
 pub(super) type Cx<'a> = StepContext<'a, MultiRaftNode>;
 pub(super) type Out = Effects<MultiRaftNode>;
+
+/// The settings of the groups are those in `raft`.
+fn with_setting(wait: Wait) -> Wait {
+    match wait.embedded_setting.clone() {
+        Some(("election_timeout", value)) => wait.by("raft.election_timeout", &value),
+        Some(("heartbeat_interval", value)) => wait.by("raft.heartbeat_interval", &value),
+        _ => wait,
+    }
+}
 
 impl Service for Server {
     type Config = MultiRaftConfig;
@@ -218,6 +227,7 @@ impl Server {
         let Some(replica) = self.replicas.get_mut(&group) else { return };
         let mut inner = cx.nested(config, &replica.node_list);
         let tickets = embed::step(&group, &mut replica.raft, &mut inner, event, out);
+        out.revise_waits(with_setting);
         self.stepped.insert(group);
         self.tickets.extend(tickets.into_iter().map(|ticket| (ticket, group)));
         if !replica.raft.standing().leads {

@@ -20,6 +20,7 @@ pub enum Message {
 /// A timer. The number is that of a client's node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, kit::Timer)]
 #[non_exhaustive]
+#[timer(of = super::Mvcc)]
 pub enum Alarm {
     /// A client dials again.
     Retry,
@@ -28,10 +29,14 @@ pub enum Alarm {
     /// The server removes old versions.
     Vacuum,
     /// A waiting write looks for a deadlock.
+    #[timer(deadline = "{node} waits before it looks for a deadlock", by = deadlock_timeout)]
     Deadlock(u16),
     /// A waiting write fails.
+    #[timer(deadline = "{node} waits for a lock", by = lock_timeout)]
     Lock(u16),
     /// A transaction has been idle for too long.
+    #[timer(deadline = "{node} waits for an idle transaction")]
+    #[timer(by = idle_in_transaction_session_timeout)]
     Idle(u16),
 }
 

@@ -58,16 +58,20 @@ fn bytes(proposals: usize) -> u32 {
 
 /// A timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, kit::Timer)]
+#[timer(of = super::Paxos)]
 pub enum Alarm {
     /// A client repeats its request.
     Retry,
     /// A client gives up.
     GiveUp,
     /// A proposer begins its next ballot.
+    #[timer(attempt = "{node} waits until its next ballot")]
     Ballot,
     /// The leader sends heartbeats and repeats open proposals.
+    #[timer(pause = "{node} waits until its next heartbeat", by = heartbeat_interval)]
     Heartbeat,
     /// A learner of a single decree queries the proposers.
+    #[timer(pause = "{node} pauses before it tries again", by = timeout)]
     Query,
 }
 

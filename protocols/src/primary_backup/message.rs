@@ -80,21 +80,28 @@ pub struct Batch {
 
 /// A timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, kit::Timer)]
+#[timer(of = super::PrimaryBackup)]
 pub enum Alarm {
     /// A client repeats its request.
     Retry,
     /// A client gives up.
     GiveUp,
     /// A server sends a heartbeat.
+    #[timer(pause = "{node} waits until its next heartbeat", by = lease_term)]
     Heartbeat,
     /// The primary repeats a renewal.
+    #[timer(pause = "{node} pauses before it tries again")]
     Renew,
     /// The lease of the primary ends.
+    #[timer(deadline = "{node} waits until a lease ends", by = lease_term)]
     Lease,
     /// The primary sends entries, or a backup polls.
+    #[timer(pause = "{node} waits until its next round of log shipping", by = shipping_interval)]
     Shipping,
     /// The manager begins a failover.
+    #[timer(deadline = "{node} waits for a heartbeat of the primary", by = lease_term)]
     Failover,
     /// The manager stops waiting for reports that it does not need.
+    #[timer(deadline = "{node} waits for the reports of further backups", by = lease_term)]
     Promotion,
 }

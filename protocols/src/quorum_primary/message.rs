@@ -43,14 +43,17 @@ pub enum Message {
 
 /// A timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, kit::Timer)]
+#[timer(of = super::QuorumPrimary)]
 pub enum Alarm {
     /// A client repeats its request.
     Retry,
     /// A client gives up.
     GiveUp,
     /// A server has not heard from a primary.
+    #[timer(deadline = "{node} waits for a heartbeat of the primary", by = takeover_timeout)]
     Takeover,
     /// The primary repeats what has not been acknowledged.
+    #[timer(pause = "{node} waits until its next heartbeat", by = heartbeat_interval)]
     Heartbeat,
 }
 

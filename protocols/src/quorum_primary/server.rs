@@ -129,6 +129,10 @@ impl Service for Server {
         let copies = Row::boxed("copies", disk.copies.to_string(), tone);
         Some(NodeView { cells: Vec::new(), rows: vec![copies, Row::plain("version", versions)] })
     }
+
+    fn wait(&self, cx: &Cx<'_, Self>, alarm: Alarm) -> Option<sim_engine::Wait> {
+        alarm.wait(cx.config())
+    }
 }
 
 impl Server {

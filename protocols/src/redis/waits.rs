@@ -36,9 +36,15 @@ pub(super) fn for_role(peer: NodeId, length: Duration, down_after: Duration) -> 
     .by_millis("down-after-milliseconds", down_after)
 }
 
-pub(super) fn for_agreement(config: &RedisConfig, length: Duration) -> Wait {
-    rule(caption!("{node} waits until enough Sentinels agree"), length)
-        .by("quorum", &config.sentinel.quorum)
+/// A wait for other nodes, which no shorter timeout ends.
+fn lack(what: Caption, length: Duration) -> Wait {
+    Wait::new(WaitKind::Lack, what).lasting(length)
+}
+
+pub(super) fn for_agreement(config: &RedisConfig, length: Duration, is_overdue: bool) -> Wait {
+    let what = caption!("{node} waits until enough Sentinels agree");
+    let wait = if is_overdue { lack(what, length) } else { rule(what, length) };
+    wait.by("quorum", &config.sentinel.quorum)
 }
 
 pub(super) fn for_next_failover(config: &RedisConfig, length: Duration) -> Wait {
@@ -76,9 +82,15 @@ pub(super) fn for_pong(config: &RedisConfig, peer: NodeId, silent: Duration) -> 
     )
 }
 
+/// Masters that are up suspect a peer within half a node timeout of each other, and gossip in the
+/// other half. After that, the node has waited for masters that were missing.
 pub(super) fn for_reports(config: &RedisConfig, peer: NodeId, length: Duration) -> Wait {
     let what = caption!("{node} waits for gossip that confirms the failure of {peer}", peer);
-    by_node_timeout(rule(what, length), config)
+    if length > config.cluster.node_timeout + SLACK {
+        lack(what, length)
+    } else {
+        by_node_timeout(rule(what, length), config)
+    }
 }
 
 pub(super) fn for_own_turn(length: Duration) -> Wait {

@@ -49,13 +49,16 @@ pub enum Message {
 
 /// A timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, kit::Timer)]
+#[timer(of = super::Sharding)]
 pub enum Alarm {
     /// A client repeats its request.
     Retry,
     /// A client gives up.
     GiveUp,
     /// The coordinator repeats its plan, and the servers then repeat their transfers.
+    #[timer(pause = "{node} pauses before it tries again", by = resend_after)]
     Resend,
     /// A server has received a key completely.
+    #[timer(deadline = "{node} waits for the transfer of a key")]
     Copy,
 }

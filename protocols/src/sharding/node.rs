@@ -93,4 +93,8 @@ impl Service for Host {
             Self::Server(server) => server.meanings(),
         }
     }
+
+    fn wait(&self, cx: &Cx<'_>, alarm: Alarm) -> Option<sim_engine::Wait> {
+        alarm.wait(cx.config())
+    }
 }

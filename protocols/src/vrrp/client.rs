@@ -1,10 +1,11 @@
 //! A client: sends to the machine in its ARP entry, which ages as in Linux (`neigh_timer_handler`).
 
-use sim_engine::{Duration, Ending, Event, NodeId, Row};
+use sim_engine::{Duration, Ending, Event, NodeId, Row, Wait};
 
 use super::config::{VrrpConfig, router_number, routers};
 use super::message::{Alarm, Fact, Message};
 use super::server::Host;
+use super::waits;
 use crate::kit::{self, Answer, ClientOptions, EventOf, Next, Pending, Response, Router};
 
 type Cx<'a> = kit::Cx<'a, Host>;
@@ -145,6 +146,18 @@ impl Router<Host> for ArpCache {
             }
             _ => Next::Wait,
         }
+    }
+
+    fn addressee(&self) -> Option<NodeId> {
+        self.router()
+    }
+
+    fn wait(&self, cx: &Cx<'_>, alarm: Alarm) -> Option<Wait> {
+        (alarm == Alarm::Arp).then(|| match self {
+            Self::Reachable(_) => waits::for_stale_entry(cx.config()),
+            Self::Probing { probes_left: PROBES, .. } => waits::for_first_probe(),
+            _ => waits::for_arp_reply(),
+        })
     }
 
     fn rows(&self) -> Vec<Row> {

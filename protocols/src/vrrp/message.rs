@@ -32,6 +32,7 @@ pub enum Message {
 /// A timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, kit::Timer)]
 #[non_exhaustive]
+#[timer(of = super::Vrrp)]
 pub enum Alarm {
     /// A client repeats its request.
     Retry,
@@ -40,12 +41,16 @@ pub enum Alarm {
     /// The ARP entry of a client changes its state.
     Arp,
     /// A master advertises.
+    #[timer(pause = "{node} waits until its next advert", by = advert_int)]
     Advert,
     /// A backup takes over.
+    #[timer(deadline = "{node} waits for an advert of a master", by = advert_int)]
     MasterDown,
     /// A new master repeats its gratuitous ARPs.
+    #[timer(deadline = "{node} waits until it repeats its gratuitous ARPs", by = garp_master_delay)]
     Garp,
     /// A master repeats those that followed a lower advert.
+    #[timer(deadline = "{node} waits until it repeats its gratuitous ARPs", by = garp_master_delay)]
     GarpLowerPrio,
     /// The tracked script runs.
     Script,

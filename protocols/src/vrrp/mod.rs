@@ -22,6 +22,7 @@ mod message;
 mod mutants;
 mod recorded;
 mod server;
+mod waits;
 
 pub use admin::Admin;
 pub use client::ArpCache;

@@ -1,8 +1,8 @@
 //! A client. A server without a quorum closes its connection, and lookups then wait.
 
-use sim_engine::{Ending, Reply};
+use sim_engine::{Ending, Reply, Wait};
 
-use super::{Cx, Event, Out, Process, Zookeeper, in_zookeeper, service};
+use super::{Cx, Event, Out, Process, Zookeeper, in_zookeeper, service, waits};
 use crate::kit::{ClientOptions, Next, Pending, Router};
 use crate::registry::Admin;
 use crate::zab;
@@ -57,6 +57,12 @@ impl Router<Process> for Lookups {
             _ => Next::Wait,
         };
         self.znodes.flush(&Zookeeper, cx, &config, out);
+        out.revise_waits(|wait| waits::of_zookeeper(cx.config(), wait));
         next
+    }
+
+    fn wait(&self, cx: &Cx<'_>, alarm: zab::Alarm) -> Option<Wait> {
+        let is_of_lookup = matches!(alarm, zab::Alarm::Retry | zab::Alarm::GiveUp);
+        is_of_lookup.then(|| waits::for_lookup(cx.config()))
     }
 }

@@ -15,6 +15,7 @@ mod facts;
 mod invariants;
 mod mutants;
 mod server;
+mod waits;
 
 pub use config::ZookeeperRegistryConfig;
 

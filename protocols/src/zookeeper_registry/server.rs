@@ -5,7 +5,7 @@ use sim_engine::{Meaning, Node, NodeView, Standing};
 use super::config::ZookeeperRegistryConfig;
 use super::facts::Fact;
 use super::mutants::{NO_REGISTER_AFTER_EXPIRY, TRUSTS_OLD_ZNODE};
-use super::{Cx, Event, Lookups, Out, Zookeeper, in_zookeeper, service};
+use super::{Cx, Event, Lookups, Out, Zookeeper, in_zookeeper, service, waits};
 use crate::embedded::Embedded;
 use crate::kit::{ClientOptions, ClientTimes, Only, READ, Service};
 use crate::registry::{self, Admin, INSTANCE_STANDING, RegistryRole};
@@ -122,6 +122,7 @@ impl Service for Process {
                 }
             }
         }
+        out.revise_waits(|wait| waits::of_zookeeper(cx.config(), wait));
     }
 
     fn reread(&mut self, disk: &zab::Durable) {

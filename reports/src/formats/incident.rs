@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{EventId, EventKind, Instant, Meaning, Trace, TraceEvent};
+use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, Trace, TraceEvent};
 
+use crate::lang::{fragment, template, translate};
 use crate::preset::Detail;
 use crate::report::{Report, violations};
-use crate::sort::Sort;
+use crate::sort::{IntoSet, Sort};
 use crate::story::{Scene, Story, StoryStep, cycles, faults, returns, words};
 
 /// The most further faults without `--detail full`. Random faults cause many.
@@ -42,6 +43,7 @@ pub(super) fn lines(report: &Report, story: &Story, is_incident: bool) -> Vec<Li
         let taken = lines.len() + usize::from(super::clients::is_brief(report));
         let room = most(report, FURTHER_MAX.min(LINES_MAX.saturating_sub(taken)));
         lines.extend(further_events(report, story, room));
+        lines.extend(further_commands(report, story));
         lines.extend(further_replies(report, story));
         lines
     } else {
@@ -133,6 +135,36 @@ fn add_roles(report: &Report, faults: &mut [faults::Told]) {
             }
         }
     }
+}
+
+/// The commands of administrators that no caption tells. A client tells its command with the reply.
+fn further_commands(report: &Report, story: &Story) -> Vec<Line> {
+    let trace = &report.trace;
+    let is_reply = |meaning: &Meaning| matches!(meaning, Meaning::Replies { .. });
+    let replies = trace.events.iter().filter(|event| trace.meanings(event).iter().any(is_reply));
+    let mut replying: BTreeSet<NodeId> = replies.filter_map(|event| event.node).into_set();
+    replying.retain(|node| trace.node_list.node_spec(*node).is_client);
+    let line = |step: &TraceEvent| {
+        let (nodes, command) = trace.meanings(step).iter().find_map(|meaning| match meaning {
+            Meaning::Commands { nodes, command } => Some((nodes, command)),
+            _ => None,
+        })?;
+        let is_told = nodes.iter().all(|node| replying.contains(node))
+            || story.steps.iter().any(|told| told.tells(step));
+        let names = words::and_list(&words::names(&trace.node_list, nodes));
+        // A command is typed the same in every language.
+        let sentence = template("An administrator sends `{command}` to {nodes}.")
+            .replace("{nodes}", &translate(&names))
+            .replace("{command}", command);
+        (!is_told).then(|| Line::new(step.at, step.id, fragment(sentence)))
+    };
+    let mut lines: Vec<Line> = trace.events.iter().filter_map(line).collect();
+    let omitted = lines.split_off(lines.len().min(most(report, FAULTS_MAX)));
+    lines.extend(omitted.last().map(|last| {
+        let sentence = format!("Further commands: {}; `--detail full` lists them.", omitted.len());
+        Line::new(last.at, last.event, sentence)
+    }));
+    lines
 }
 
 /// The replies to the commands of a scenario, if they are few.

@@ -1,6 +1,6 @@
 //! What has blocked recovery, for the terminal: rules with their settings, and what nodes lack.
 
-use sim_engine::{Instant, Meaning, NodeId, TraceEvent, WaitKind};
+use sim_engine::{Instant, Meaning, NodeId, TraceEvent};
 
 use crate::lang::{fragment, template, translate};
 use crate::report::{Report, violations};
@@ -20,13 +20,15 @@ pub(super) struct Obstacle<'r> {
     /// The settings of the real system, with their values.
     pub(super) setting: String,
     is_lack: bool,
+    /// Without voters there is no leader, whatever else follows from that.
+    lacks_voters: bool,
     first_at: Instant,
     nodes: Vec<NodeId>,
     count: usize,
 }
 
 impl<'r> Obstacle<'r> {
-    /// The rules of a step, or else what its node lacks.
+    /// The rules of a step and the voters that its node lacks, or else whatever that lacks.
     fn of_step(report: &'r Report, step: &TraceEvent) -> Vec<Self> {
         let Some(node) = step.node else { return Vec::new() };
         let new = |template, clause, setting, is_lack| Self {
@@ -34,6 +36,7 @@ impl<'r> Obstacle<'r> {
             clause,
             setting,
             is_lack,
+            lacks_voters: false,
             first_at: step.at,
             nodes: vec![node],
             count: 1,
@@ -42,16 +45,18 @@ impl<'r> Obstacle<'r> {
             Meaning::BlockedBy { rule, setting } => {
                 Some(new(rule.as_str(), rule.clone(), setting.clone(), false))
             }
-            Meaning::Waited(wait) if wait.kind == WaitKind::Lack => {
+            Meaning::Waited(wait) if outages::is_open_lack(wait) => {
                 let clause = words::fill(&wait.what, node, &report.trace.node_list);
                 let setting = wait.setting.as_ref().map(|(name, value)| format!("{name} {value}"));
-                Some(new(wait.what.template, clause, setting.unwrap_or_default(), true))
+                let lack = new(wait.what.template, clause, setting.unwrap_or_default(), true);
+                let lacks_voters = wait.what.values.iter().any(|(name, _)| *name == "voters");
+                Some(Self { lacks_voters, ..lack })
             }
             _ => None,
         };
         let mut all: Vec<Self> = report.trace.meanings(step).iter().filter_map(obstacle).collect();
         if all.iter().any(|obstacle| !obstacle.is_lack) {
-            all.retain(|obstacle| !obstacle.is_lack);
+            all.retain(|obstacle| !obstacle.is_lack || obstacle.lacks_voters);
         }
         all
     }
@@ -104,7 +109,8 @@ pub(super) fn all(report: &Report) -> Vec<Obstacle<'_>> {
     // A lack that a rule has followed, or another lack of the same node, is no news.
     let all = obstacles.clone();
     let is_followed = |lack: &Obstacle<'_>| {
-        all.iter().any(|later| later.first_at > lack.first_at && later.nodes == lack.nodes)
+        !lack.lacks_voters
+            && all.iter().any(|later| later.first_at > lack.first_at && later.nodes == lack.nodes)
     };
     let is_brief = super::clients::is_brief(report);
     obstacles
@@ -115,7 +121,7 @@ pub(super) fn all(report: &Report) -> Vec<Obstacle<'_>> {
 /// Returns `true` if an outage that is long enough to list its reasons names the same lack.
 fn is_told(explained: &[Explained], lack: &Obstacle<'_>) -> bool {
     let listed = explained.iter().filter(|found| found.outage.length() >= super::clients::PROMPT);
-    listed.flat_map(|found| &found.parts).any(|part| part.reason.template == lack.template)
+    listed.flat_map(|found| &found.parts).any(|part| part.reason.template() == Some(lack.template))
 }
 
 fn between(report: &Report, from: Instant, until: Instant) -> Vec<Obstacle<'_>> {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Duration, Instant};
+use sim_engine::{Caption, Duration, Instant, NodeId};
 
 use crate::report::Report;
 use crate::story::outages::{self, Explained, Kind, Share};
@@ -19,6 +19,9 @@ pub struct OutageReason {
     pub is_blocked: bool,
     /// The reason, without initial capital and full stop.
     pub clause: String,
+    /// The clause with its values, and the node that `{node}` stands for. Rules, ordinary work and
+    /// faults other than a node that is down have none.
+    pub caption: Option<(NodeId, Caption)>,
     /// The name of a setting and its value.
     pub setting: Option<String>,
 }
@@ -37,6 +40,7 @@ pub fn outage_reasons(report: &Report, after: Instant) -> BTreeMap<String, Vec<O
         is_wait: share.reason.kind == Kind::Wait,
         is_blocked: share.reason.kind == Kind::Blocked,
         clause: share.reason.clause.clone(),
+        caption: share.reason.caption.clone(),
         setting: share.reason.setting.clone(),
     };
     let name = |all: &Explained| report.trace.node_list.name(all.outage.client).to_owned();

@@ -100,13 +100,15 @@ impl Writer {
     }
 
     /// A run without decisive events is somebody's incident: its story begins with what the clients
-    /// saw, lacks no fault, and ends with the rules that blocked recovery.
+    /// saw, lacks no fault, and ends with the rules that blocked recovery. A lesson begins only
+    /// with the outages that have reasons.
     fn story(&mut self, report: &Report, story: &Story) {
         let is_decisive = |meaning: &Meaning| matches!(meaning, Meaning::Decisive { .. });
         let mut meanings =
             report.trace.events.iter().flat_map(|event| report.trace.meanings(event));
         let is_incident = !meanings.any(is_decisive);
-        let seen = if is_incident { clients::seen(report) } else { Vec::new() };
+        let mut seen = clients::seen(report);
+        seen.retain(|seen| is_incident || !seen.causes.is_empty());
         if !seen.is_empty() {
             self.line("");
         }

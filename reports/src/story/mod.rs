@@ -346,25 +346,34 @@ fn join_captions(scene: &Scene<'_>, first: &mut Draft, second: &Draft, are_facts
 }
 
 /// Lowers the score of repeated kinds of events and of equal events on other nodes. Removes equal
-/// captions. Where there is room, a key event is told however often it occurs.
+/// captions. Where there is room, a key event is told however often it occurs, and so is the last
+/// round of any other important fact.
 fn devalue_repeats(scene: &Scene<'_>, drafts: &mut Vec<Draft>, has_room: bool) {
     const KEY_MIN: i32 = 88;
     const SAME_ON_OTHER_NODE: i32 = 25;
     let mut kinds: BTreeMap<Kind, i32> = BTreeMap::new();
     let mut sentences: BTreeSet<String> = BTreeSet::new();
     let mut predicates: BTreeSet<String> = BTreeSet::new();
+    let predicate_of = |draft: &Draft| {
+        let name = words::name(&scene.trace.node_list, draft.node?);
+        Some(draft.sentence.replacen(&name, "", 1))
+    };
+    let mut last_rounds: BTreeMap<Kind, Option<String>> = BTreeMap::new();
+    for draft in drafts.iter().filter(|draft| matches!(draft.kind, Kind::Fact(_))) {
+        last_rounds.insert(draft.kind, predicate_of(draft));
+    }
     rank(scene, drafts);
     drafts.retain_mut(|draft| {
-        let least = if has_room && draft.score >= KEY_MIN { FURTHER_MIN } else { i32::MIN };
-        let repeats = kinds.entry(draft.kind).or_default();
-        draft.score -= *repeats * draft.repeat_cost;
-        *repeats += 1;
-        let predicate = draft
-            .node
-            .map(|node| draft.sentence.replacen(&words::name(&scene.trace.node_list, node), "", 1));
+        let predicate = predicate_of(draft);
+        let is_last = last_rounds.get(&draft.kind) == Some(&predicate);
         // Each crash matters, on whichever node.
         let is_repeated =
             draft.sign.is_none() && predicate.is_some_and(|text| !predicates.insert(text));
+        let kept_from = if is_last && !is_repeated { FURTHER_MIN } else { KEY_MIN };
+        let least = if has_room && draft.score >= kept_from { FURTHER_MIN } else { i32::MIN };
+        let repeats = kinds.entry(draft.kind).or_default();
+        draft.score -= *repeats * draft.repeat_cost;
+        *repeats += 1;
         if scene.lesson.has(draft.event) || draft.is_decision {
             return true;
         }

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 #![expect(clippy::float_arithmetic, reason = "lengths in JSON have fractions of milliseconds")]
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use serde_json::{Value, json};
@@ -12,21 +13,65 @@ use crate::folder::Folder;
 const CHAOS: [&str; 6] =
     ["raft-chaos", "zab-chaos", "sentinel-chaos", "redis-cluster-chaos", "kafka-chaos", "es-chaos"];
 
+/// The random faults of further families, and of variants with other settings.
+const FURTHER_CHAOS: [&str; 16] = [
+    "raft-chaos@etcd",
+    "multi-raft-chaos",
+    "kafka-chaos@zookeeper",
+    "qjm-chaos",
+    "hbase-chaos",
+    "vrrp-chaos --set config.vrrp_version=3",
+    "registry-consul-chaos",
+    "registry-zookeeper-chaos",
+    "pb-chaos",
+    "lease-chaos",
+    "quorum-primary-chaos",
+    "dyn-chaos",
+    "shard-chaos",
+    "mvcc-chaos",
+    "txn2-chaos",
+    "paxos-multi-chaos",
+];
+
 /// The outages of some runs, as `outcome.json` has them.
 struct Outages(Vec<Value>);
 
 impl Outages {
     fn of(scenario: &str, changes: &[String], seeds: Range<u64>) -> Self {
+        Self::try_of(scenario, changes, seeds).unwrap()
+    }
+
+    /// The error is that of a run whose changes are refused.
+    fn try_of(scenario: &str, changes: &[String], seeds: Range<u64>) -> Result<Self, String> {
         let folder = Folder::new("outages");
-        let of_seed = |seed| {
+        let mut outages = Vec::new();
+        for seed in seeds {
             let words = format!("{scenario} --seed {seed} --no-files --format json");
             let options = changes.iter().flat_map(|change| ["--set", change]);
             let output = folder.command(&words).args(options).output().unwrap();
-            let outcome: Value = serde_json::from_slice(&output.stdout)
-                .unwrap_or_else(|_| panic!("{}", String::from_utf8_lossy(&output.stderr)));
-            outcome[0]["outages"].as_array().unwrap().clone()
-        };
-        Self(seeds.flat_map(of_seed).collect())
+            let Ok(outcome) = serde_json::from_slice::<Value>(&output.stdout) else {
+                return Err(String::from_utf8_lossy(&output.stderr).into_owned());
+            };
+            outages.extend(outcome[0]["outages"].as_array().unwrap().iter().cloned());
+        }
+        Ok(Self(outages))
+    }
+
+    /// The names and values of the settings that waits name.
+    fn settings(&self) -> BTreeMap<&str, &str> {
+        let waits = self.parts().filter(|part| part["kind"] == "wait");
+        waits.filter_map(|part| part["setting"].as_str()?.split_once(' ')).collect()
+    }
+
+    /// The time of the waits for a setting.
+    fn wait(&self, setting: &str) -> f64 {
+        self.millis(|part| value_of(part, setting).is_some())
+    }
+
+    /// The same for each part that names it.
+    fn mean_wait(&self, setting: &str) -> f64 {
+        let count = self.parts().filter(|part| value_of(part, setting).is_some()).count();
+        self.wait(setting) / f64::from(u32::try_from(count.max(1)).unwrap())
     }
 
     fn parts(&self) -> impl Iterator<Item = &Value> {
@@ -72,44 +117,78 @@ fn scripted(steps: &Value, keys: Option<&Value>) -> Vec<String> {
     fixed.into_iter().chain([format!("workload={workload}"), format!("steps={steps}")]).collect()
 }
 
-/// An experiment with `steps` must shorten the wait and the outages. One without them keeps the
-/// random faults, which another setting changes, so only its mean wait is compared.
+fn halving(setting: &str, value: &str) -> String {
+    format!("config.{setting}={}", half(value))
+}
+
 #[test]
 #[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
-fn each_wait_shrinks_if_its_setting_is_halved() {
+fn a_scripted_outage_shrinks_if_the_setting_of_its_wait_is_halved() {
     let experiments: Vec<Value> =
         serde_json::from_str(include_str!("../testdata/outages/waits.json")).unwrap();
     let mut wrong = Vec::new();
     for experiment in &experiments {
         let scenario = experiment["scenario"].as_str().unwrap();
-        let is_scripted = experiment["steps"].is_array();
-        let script = experiment.get("steps").map(|steps| scripted(steps, experiment.get("keys")));
-        let mut changes = script.unwrap_or_default();
+        let mut changes = scripted(&experiment["steps"], experiment.get("keys"));
         let config = experiment["config"].as_object().into_iter().flatten();
         changes.extend(config.map(|(name, value)| format!("config.{name}={value}")));
-        let seeds = if is_scripted { 0..4 } else { 0..16 };
-        let before = Outages::of(scenario, &changes, seeds.clone());
+        let before = Outages::of(scenario, &changes, 0..4);
         for setting in experiment["settings"].as_array().unwrap() {
             let setting = setting.as_str().unwrap();
-            let Some(value) = before.parts().find_map(|part| value_of(part, setting)) else {
+            let Some(value) = before.settings().get(setting).copied() else {
                 wrong.push(format!("{scenario}: no wait for {setting}"));
                 continue;
             };
-            let halved = [&changes[..], &[format!("config.{setting}={}", half(value))]].concat();
-            let after = Outages::of(scenario, &halved, seeds.clone());
-            let is_wait = |part: &Value| value_of(part, setting).is_some();
-            let [wait, shorter] = [&before, &after].map(|outages| {
-                let count = outages.parts().filter(|part| is_wait(part)).count().max(1);
-                let divisor = if is_scripted { 1 } else { u32::try_from(count).unwrap() };
-                outages.millis(is_wait) / f64::from(divisor)
-            });
+            let halved = [&changes[..], &[halving(setting, value)]].concat();
+            let after = Outages::of(scenario, &halved, 0..4);
+            let [wait, shorter] = [&before, &after].map(|outages| outages.wait(setting));
             let [whole, rest] = [&before, &after].map(|outages| outages.millis(|_| true));
-            if shorter > 0.8 * wait || (is_scripted && rest >= whole) {
+            if shorter > 0.8 * wait || rest >= whole {
                 wrong.push(format!("{scenario} {setting}: {wait} → {shorter}, {whole} → {rest}"));
             }
         }
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+/// `PARTITURA_FIRST_SEED` and `PARTITURA_SEEDS` select other seeds.
+#[expect(clippy::disallowed_methods, reason = "a switch for the person who runs the tests")]
+fn seeds() -> Range<u64> {
+    let number = |name: &str, usual: u64| std::env::var(name).map_or(usual, |n| n.parse().unwrap());
+    let first = number("PARTITURA_FIRST_SEED", 0);
+    first..first + number("PARTITURA_SEEDS", 8)
+}
+
+/// Another setting changes the whole run, and so the number of outages: only the mean length of a
+/// part can be compared. A setting that cannot be halved is not proved.
+#[test]
+#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
+fn waits_under_random_faults_shrink_if_their_settings_are_halved() {
+    let mut all_named = 0.0;
+    let mut all_proved = 0.0;
+    for scenario in CHAOS.into_iter().chain(FURTHER_CHAOS) {
+        let before = Outages::of(scenario, &[], seeds());
+        let mut named = 0.0;
+        let mut proved = 0.0;
+        for (setting, value) in before.settings() {
+            let mean = before.mean_wait(setting);
+            let after = Outages::try_of(scenario, &[halving(setting, value)], seeds());
+            named += before.wait(setting);
+            match after.map(|after| after.mean_wait(setting)) {
+                Ok(shorter) if shorter < 0.9 * mean => proved += before.wait(setting),
+                other => println!("  {scenario} {setting} {value}: {mean:.0} ms → {other:.0?}"),
+            }
+        }
+        assert!(named > 0.0, "{scenario} names no setting");
+        println!("{scenario}: {:.1} % of {named:.0} ms", 100.0 * proved / named);
+        all_named += named;
+        all_proved += proved;
+    }
+    let share = all_proved / all_named;
+    println!("all: {:.1} %", 100.0 * share);
+    // The means of rare waits need many seeds.
+    let least = if seeds().count() >= 200 { 0.95 } else { 0.8 };
+    assert!(share >= least, "{share}");
 }
 
 #[test]
@@ -174,6 +253,11 @@ fn incidents_are_put_down_to_their_causes() {
         ("sentinel-quorum-gone", "s1 waits for a reply of the master r1", 0.29),
         ("es-slow-replica", "d2 has a disk fault", 0.9),
         ("es-both-copies-gone", "it needs a copy of d1", 0.95),
+        ("cluster-takeover", "n3 needs a majority of the voters n1, n2, n3", 0.8),
+        ("sentinel-old-master-returns", "waits until it may begin another failover", 0.8),
+        ("hdfs-slow-journals", "completes a slow sync", 0.3),
+        ("hdfs-name-node-hangs", "waits for the answer to a health check", 0.8),
+        ("hbase-region-server-crashes", "waits until a session expires", 0.7),
         ("etcd-all-down", "e1, e2 and e3 are down", 0.95),
     ] {
         let file = format!("{}/tests/testdata/outages/{name}.json", env!("CARGO_MANIFEST_DIR"));
@@ -191,4 +275,39 @@ fn lost_writes_are_put_down_to_the_sentinel_whose_command_arrived() {
     folder.file("cut.json", include_str!("../testdata/outages/sentinel-master-cut-off.json"));
     let (_, out, _) = folder.texts("cut.json --no-files");
     assert!(out.contains("sentinel2 has known for 10000 ms"), "{out}");
+}
+
+fn unwrapped(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn a_story_tells_what_has_decided() {
+    let folder = Folder::new("outages");
+    for (name, line) in [
+        ("hdfs-name-node-hangs", "An administrator sends `hang` to nn1."),
+        ("hdfs-journals-restart", "nn1 skips jn1 until the next segment."),
+        ("hdfs-journals-restart", "JournalNodes, and lacks jn1, jn2"),
+        ("sentinel-old-master-returns", "selects a:"),
+        ("sentinel-old-master-returns", "a server without the write can take over"),
+    ] {
+        let file = format!("{}/tests/testdata/outages/{name}.json", env!("CARGO_MANIFEST_DIR"));
+        folder.file("incident.json", &std::fs::read_to_string(file).unwrap());
+        let (_, out, _) = folder.texts("incident.json --no-files");
+        assert!(unwrapped(&out).contains(line), "{line}: {out}");
+    }
+}
+
+#[test]
+fn a_lesson_prints_the_split_that_the_manual_shows() {
+    let command = "sen-failover-end-to-end --no-files";
+    let (_, out, _) = Folder::new("outages").texts(command);
+    for page in ["README.md", "README.zh-CN.md", "docs/reference/outages.md"] {
+        let path = format!("{}/../{page}", env!("CARGO_MANIFEST_DIR"));
+        let text = std::fs::read_to_string(path).unwrap();
+        let (_, after) = text.split_once(&format!("partitura {command}\n```")).unwrap();
+        let (_, block) = after.split_once("```text\n").unwrap();
+        let (split, _) = block.split_once("```").unwrap();
+        assert!(unwrapped(&out).contains(&unwrapped(split)), "{page}: {out}");
+    }
 }

@@ -1,7 +1,7 @@
 //! A server: the catalog on top of an embedded Raft server, and the three modes of a lookup.
 
 use sim_engine::embed::Embedding;
-use sim_engine::{Meaning, Never, NodeId, Operation};
+use sim_engine::{Meaning, Never, NodeId, Operation, Wait};
 
 use super::leadership::{Leadership, Received};
 use crate::consul::facts::Fact;
@@ -11,14 +11,23 @@ use crate::consul::mutants::{
 };
 use crate::consul::serf::Serf;
 use crate::consul::state::{Catalog, Change};
-use crate::consul::{ConsulNode, Cx, Event, Out};
+use crate::consul::{Consul, ConsulNode, Cx, Event, Out};
 use crate::embedded::Embedded;
 use crate::hosted::share;
-use crate::kit::ReplicatedService;
+use crate::kit::{ReplicatedService, by_setting};
 use crate::raft::{self, RaftNode, RaftRole};
 use crate::registry::{Admin, Consistency, RegistryRole, announce};
 
 const LEASE: Timer = Timer::Consul(Alarm::Lease);
+
+/// All times of the embedded Raft server derive from one setting.
+fn with_setting(cx: &Cx<'_>, wait: Wait) -> Wait {
+    let config = cx.config();
+    match wait.embedded_setting {
+        Some(_) => by_setting!(wait, Consul, config.election_timeout),
+        None => wait,
+    }
+}
 
 type RaftEvent = sim_engine::Event<RaftNode>;
 
@@ -172,6 +181,7 @@ impl Server {
         let mutant = IN_RAFT.into_iter().find(|(own, _)| cx.mutant(*own)).map(|(_, inner)| inner);
         let replies =
             self.raft.step_as_client(&InServer, cx, &cx.config().raft(), mutant, event, out);
+        out.revise_waits(|wait| with_setting(cx, wait));
         self.has_known_leader |= self.raft().leader().is_some();
         // A deposed leader must not take the entries of its successor for its own writes.
         self.follow_leadership(cx, out);

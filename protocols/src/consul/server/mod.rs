@@ -88,4 +88,9 @@ impl Service for Agent {
     fn view(&self) -> NodeView {
         NodeView::default()
     }
+
+    fn wait(&self, cx: &Cx<'_>, timer: Timer) -> Option<sim_engine::Wait> {
+        let Timer::Consul(alarm) = timer else { return None };
+        alarm.wait(cx.config())
+    }
 }

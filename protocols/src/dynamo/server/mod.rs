@@ -122,6 +122,10 @@ impl Service for Server {
             vec![Row::plain("keys", keys_text(disk)), Row::boxed("hints for others", hints, tone)];
         Some(NodeView { cells: Vec::new(), rows })
     }
+
+    fn wait(&self, cx: &Cx<'_, Self>, alarm: Alarm) -> Option<sim_engine::Wait> {
+        alarm.wait(cx.config())
+    }
 }
 
 fn keys_text(disk: &Disk) -> String {

@@ -69,4 +69,8 @@ impl Service for Process {
     fn view(&self) -> NodeView {
         NodeView { cells: Vec::new(), rows: self.registry().map(Server::rows).unwrap_or_default() }
     }
+
+    fn wait(&self, cx: &Cx<'_>, alarm: Alarm) -> Option<sim_engine::Wait> {
+        alarm.wait(cx.config())
+    }
 }

@@ -20,8 +20,8 @@ use super::facts::Fact;
 use super::message::Message;
 use super::roles::{HbaseRole, Port};
 use super::state::Region;
-use super::timers::Timer;
-use super::{Cx, Event, Locator, Out, Zookeeper};
+use super::timers::{Alarm, Timer};
+use super::{Cx, Event, Locator, Out, Zookeeper, waits};
 use crate::embedded::Embedded;
 use crate::kit::{ClientOptions, Only, READ, Service, WRITE};
 use crate::zab::ZabNode;
@@ -55,8 +55,6 @@ impl Service for Server {
     type Admin = Admin;
     type Fact = Fact;
     type Router = Locator;
-
-    const HAS_CLIENT_TIMES: bool = true;
 
     fn client(cx: &Cx<'_>) -> ClientOptions {
         cx.config().client_times().into()
@@ -93,6 +91,7 @@ impl Service for Server {
                 }
             }
         }
+        out.revise_waits(|wait| waits::of_zookeeper(cx.config(), wait));
     }
 
     fn reread(&mut self, disk: &Disk) {
@@ -132,5 +131,15 @@ impl Service for Server {
     fn view(&self) -> NodeView {
         let rows = self.region_server().map(RegionServer::rows).unwrap_or_default();
         NodeView { cells: Vec::new(), rows }
+    }
+
+    fn wait(&self, cx: &Cx<'_>, timer: Timer) -> Option<sim_engine::Wait> {
+        match (timer, &self.0) {
+            (Timer::Hbase(Alarm::LeaseRecovery(server)), Kind::Hdfs(_)) => {
+                Some(waits::for_lease_recovery(cx.config(), server.node()))
+            }
+            (Timer::Hbase(alarm), _) => alarm.wait(cx.config()),
+            (Timer::Zookeeper(_), _) => None,
+        }
     }
 }

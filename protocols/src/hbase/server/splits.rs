@@ -10,6 +10,7 @@ use crate::hbase::mutants::{
 };
 use crate::hbase::state::ServerName;
 use crate::hbase::timers::Alarm;
+use crate::hbase::waits;
 use crate::vec_map::VecMap;
 
 /// The servers that a master has declared dead.
@@ -89,9 +90,16 @@ impl Splits {
 
     /// A request restarts the recovery, so after the second one the master only polls.
     pub(super) fn on_timer(&self, turn: &mut Turn<'_, '_>, server: ServerName) {
+        let config = turn.cx.config();
         match self.0.get(&server) {
-            Some(Stage::FirstPause) => turn.dfs.call(Call::RecoverLease(server)),
-            Some(Stage::Polling) => turn.dfs.call(Call::IsFileClosed(server)),
+            Some(Stage::FirstPause) => {
+                turn.out.explain_wait(|| Some(waits::for_first_check(config, server.node())));
+                turn.dfs.call(Call::RecoverLease(server));
+            }
+            Some(Stage::Polling) => {
+                turn.out.explain_wait(|| Some(waits::for_next_check(config, server.node())));
+                turn.dfs.call(Call::IsFileClosed(server));
+            }
             Some(Stage::Fencing | Stage::Done) | None => {}
         }
     }

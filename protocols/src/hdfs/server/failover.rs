@@ -11,7 +11,7 @@ use crate::hdfs::message::Message;
 use crate::hdfs::mutants::NO_RETRY_AFTER_FENCING;
 use crate::hdfs::roles::{HdfsRole, other_name_node};
 use crate::hdfs::timers::{Alarm, Timer};
-use crate::hdfs::{Cx, Event, Out, Zookeeper};
+use crate::hdfs::{Cx, Event, Out, Zookeeper, waits};
 use crate::zab::{Path, Znode};
 use crate::znodes::{News, Znodes, address};
 
@@ -113,6 +113,9 @@ impl FailoverController {
             (Stage::Outside, Health::Standby | Health::Active) => self.compete(cx),
             (Stage::Outside | Stage::Quitting, _) => {}
             _ if has_failed => {
+                out.explain_wait(|| {
+                    Some(waits::for_health(cx.config(), now.since(self.silent_since?)))
+                });
                 out.emit_now(Fact::Unhealthy);
                 self.quit();
             }
@@ -185,6 +188,10 @@ impl FailoverController {
         };
         out.cancel_timer(FENCE);
         let former = other_name_node(cx.node_list(), cx.id());
+        out.explain_wait(|| {
+            let wait = if fencing.is_graceful { waits::for_step_down } else { waits::for_ssh };
+            matches!(event, Event::Timer(_)).then(|| wait(cx.config(), former))
+        });
         if has_succeeded || cx.config().fencing_method == FencingMethod::ShellTrue {
             self.write_breadcrumb(cx, Some(fencing.breadcrumb_version));
         } else if fencing.is_graceful {

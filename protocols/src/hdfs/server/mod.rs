@@ -19,7 +19,7 @@ use super::facts::Fact;
 use super::message::Message;
 use super::roles::{HdfsRole, Port};
 use super::timers::Timer;
-use super::{Cx, Event, FailoverProxy, Out, Zookeeper};
+use super::{Cx, Event, FailoverProxy, Out, Zookeeper, waits};
 use crate::embedded::Embedded;
 use crate::kit::{APPEND, ClientOptions, Only, READ, Service, WRITE};
 use crate::zab::ZabNode;
@@ -94,6 +94,7 @@ impl Service for Server {
                 }
             }
         }
+        out.revise_waits(|wait| waits::of_zookeeper(cx.config(), wait));
     }
 
     fn reread(&mut self, disk: &Disk) {
@@ -139,5 +140,10 @@ impl Service for Server {
 
     fn disk_view(disk: &Disk) -> Option<NodeView> {
         (disk.journal.promised_epoch > 0).then(|| disk.journal.view())
+    }
+
+    fn wait(&self, cx: &Cx<'_>, timer: Timer) -> Option<sim_engine::Wait> {
+        let Timer::Hdfs(alarm) = timer else { return None };
+        alarm.wait(cx.config())
     }
 }

@@ -95,6 +95,10 @@ impl Service for Server {
             Self::Cache(cache) => cache.meanings(),
         }
     }
+
+    fn wait(&self, cx: &Cx<'_>, alarm: Alarm) -> Option<sim_engine::Wait> {
+        alarm.wait(cx.config())
+    }
 }
 
 fn respond(client: NodeId, request: &Request, reply: Reply, out: &mut Out) {

@@ -222,4 +222,8 @@ impl Service for Database {
         let cell = |((_, value, epoch), index)| Cell { index, value, epoch, committed: epoch > 0 };
         NodeView { cells: all.into_iter().zip(1..).map(cell).collect(), rows: Vec::new() }
     }
+
+    fn wait(&self, cx: &Cx<'_>, alarm: Alarm) -> Option<sim_engine::Wait> {
+        alarm.wait(cx.config())
+    }
 }

@@ -143,6 +143,10 @@ impl Service for Server {
     fn disk_view(disk: &Disk) -> Option<NodeView> {
         Some(view::of_disk(disk))
     }
+
+    fn wait(&self, cx: &Cx<'_>, alarm: Alarm) -> Option<sim_engine::Wait> {
+        alarm.wait(cx.config())
+    }
 }
 
 impl Server {

@@ -86,4 +86,8 @@ impl Service for Server {
     fn disk_view(disk: &Disk) -> Option<NodeView> {
         Some(NodeView { cells: disk.cells(0), rows: Vec::new() })
     }
+
+    fn wait(&self, cx: &Cx<'_>, alarm: Alarm) -> Option<sim_engine::Wait> {
+        alarm.wait(cx.config())
+    }
 }

@@ -14,6 +14,8 @@ const NAMED: usize = 3;
 
 const FAILURE: &str = "a master replies before it saves or replicates a write (Redis \
                        documentation, Replication)";
+const PROMOTION: &str = "a master replies before it replicates a write, and a server without the \
+                         write can take over (Redis documentation, Replication)";
 const SNAPSHOT: &str = "a replica replaces its data with that of its master, also if its own is \
                         newer (Redis, replication.c, readSyncBulkPayload)";
 const SLOT: &str = "a master deletes the keys of a slot that it loses (Redis, cluster.c, \
@@ -90,10 +92,13 @@ impl Write {
         }
     }
 
-    /// The known limit of Redis by which the write is lost, if there is one.
-    fn exemption(&self) -> Option<&'static str> {
-        match self.loss?.cause {
+    /// The known limit of Redis by which the write is lost, if there is one. A server that is
+    /// still down may have the write on its disk.
+    fn exemption(&self, down: &[NodeId]) -> Option<&'static str> {
+        let Loss { server, cause } = self.loss?;
+        match cause {
             _ if self.withheld_by.is_some() || self.is_left_behind => None,
+            Cause::Failure if down.contains(&server) => Some(PROMOTION),
             Cause::Failure => Some(FAILURE),
             Cause::Snapshot(_) => Some(SNAPSHOT),
             Cause::Slot(_) => Some(SLOT),
@@ -153,8 +158,13 @@ pub(super) fn last_of_keys<'a>(
 }
 
 /// Names the lost writes among `all` by their causes. The violation is exempt only if each of them
-/// has a known limit as its cause.
-pub(super) fn violation(lost: &[&Write], all: u64, node_list: &NodeList<RedisRole>) -> Violation {
+/// has a known limit as its cause. `down` are the servers that have not returned.
+pub(super) fn violation(
+    lost: &[&Write],
+    all: u64,
+    down: &[NodeId],
+    node_list: &NodeList<RedisRole>,
+) -> Violation {
     let mut by_cause: BTreeMap<String, Vec<&Write>> = BTreeMap::new();
     for write in lost {
         by_cause.entry(write.cause("them", node_list)).or_default().push(write);
@@ -173,10 +183,10 @@ pub(super) fn violation(lost: &[&Write], all: u64, node_list: &NodeList<RedisRol
         (n, _) => format!("{n} of {all} acknowledged writes are lost"),
     };
     let why = format!("{count}; {}", causes.join("; "));
-    let unexplained = || lost.iter().filter(|write| write.exemption().is_none());
+    let unexplained = || lost.iter().filter(|write| write.exemption(down).is_none());
     if unexplained().next().is_some() {
         return Violation::new(why, unexplained().take(NAMED).map(|write| write.event));
     }
     let violation = Violation::new(why, lost.iter().take(NAMED).map(|write| write.event));
-    Violation { exemption: lost.first().and_then(|write| write.exemption()), ..violation }
+    Violation { exemption: lost.first().and_then(|write| write.exemption(down)), ..violation }
 }

@@ -69,7 +69,9 @@ impl Sentinel {
             (false, true) => {
                 let since = self.master.down_since.filter(|since| *since < cx.local_now());
                 out.explain_wait(|| {
-                    Some(waits::for_agreement(cx.config(), cx.local_now().since(since?)))
+                    let since = since?;
+                    let length = cx.local_now().since(since);
+                    Some(waits::for_agreement(cx.config(), length, is_overdue(since)))
                 });
                 out.emit(Fact::Sentinel(SentinelEvent::ObjectivelyDown { of, agree, quorum }));
             }

@@ -11,6 +11,7 @@ use super::client::ArpCache;
 use super::config::{VrrpConfig, VrrpRole, router_number};
 use super::message::{Alarm, Fact, Message};
 use super::mutants::MASTER_IGNORES_ARP;
+use super::waits;
 use crate::kit::{self, Answer, ClientOptions, EventOf, Only, READ, Request, Service};
 use daemon::{Daemon, State};
 
@@ -157,5 +158,19 @@ impl Service for Host {
             Row::plain("service", if self.service_works { "up" } else { "down" }),
         ];
         NodeView { cells: Vec::new(), rows }
+    }
+
+    fn wait(&self, cx: &Cx<'_>, alarm: Alarm) -> Option<sim_engine::Wait> {
+        let config = cx.config();
+        match (alarm, self.daemon.as_ref().map(Daemon::state)) {
+            // Only the skew time is shorter than three intervals.
+            (Alarm::MasterDown, Some(State::Backup(backup)))
+                if backup.silence(cx) < config.advert_int.times(3) =>
+            {
+                Some(waits::for_skew(config))
+            }
+            (Alarm::Script, _) => waits::for_script(config),
+            _ => alarm.wait(config),
+        }
     }
 }

@@ -36,12 +36,11 @@ enum What<'a> {
 
 pub(super) fn all<'a>(scene: &Scene<'a>) -> Vec<Hindrance<'a>> {
     let downs = scene.downs.iter().map(|down| {
-        let name = words::name(&scene.trace.node_list, down.node);
-        let state = if down.is_crash { "is down" } else { "has not started" };
+        let state = if down.is_crash { "{node} is down" } else { "{node} has not started" };
         Hindrance {
             from: down.from,
             to: down.to.unwrap_or(Instant::NEVER),
-            reason: Reason::new(Kind::Fault, format!("{name} {state}")),
+            reason: Reason::of_node(scene, Kind::Fault, down.node, state),
             what: What::Down(down.node),
         }
     });

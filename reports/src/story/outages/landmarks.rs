@@ -2,11 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use sim_engine::{EventId, EventKind, Meaning, NodeId, RoleClass, TraceEvent, Wait, WaitKind};
+use sim_engine::{
+    EventId, EventKind, Meaning, NodeId, NodePart, RoleClass, TraceEvent, Wait, WaitKind,
+};
 
 use super::faults::{self, Hindrance};
 use crate::sort::Sort;
-use crate::story::{Fate, Scene};
+use crate::story::{Fate, Scene, Window};
 
 /// A message is late if it takes this many times as long as the median.
 const LATE_FACTOR: u64 = 2;
@@ -19,6 +21,8 @@ pub(super) struct Landmarks<'a> {
     pub(super) hindrances: Vec<Hindrance<'a>>,
     /// For each sync, the oldest write that it has stored.
     pub(super) first_writes: BTreeMap<EventId, &'a TraceEvent>,
+    /// The syncs that a fault of a disk has slowed, by their ends. They hold up all that follows.
+    pub(super) slow_syncs: Vec<(NodeId, Window)>,
     /// The longest time in nanoseconds that a message takes without being late.
     pub(super) transit_max: u64,
 }
@@ -66,13 +70,31 @@ impl<'a> Landmarks<'a> {
         let mut transits: Vec<u64> = arrivals.collect();
         transits.order();
         let median = transits.get(transits.len() / 2).copied().unwrap_or(0);
+        let hindrances = faults::all(scene);
+        let first_writes = first_writes(scene);
         Self {
             changes,
-            hindrances: faults::all(scene),
-            first_writes: first_writes(scene),
+            slow_syncs: slow_syncs(scene, &first_writes, &hindrances),
+            hindrances,
+            first_writes,
             transit_max: median * LATE_FACTOR,
         }
     }
+}
+
+fn slow_syncs(
+    scene: &Scene<'_>,
+    first_writes: &BTreeMap<EventId, &TraceEvent>,
+    hindrances: &[Hindrance<'_>],
+) -> Vec<(NodeId, Window)> {
+    let syncs = first_writes.iter().filter_map(|(synced, write)| {
+        Some((write.node?, Window { from: write.at, to: scene.causes.get(synced)?.at }))
+    });
+    let is_slow = |(node, sync): &(NodeId, Window)| {
+        let mut of_disk = hindrances.iter().filter(|fault| fault.affects(*node, NodePart::Disk));
+        of_disk.any(|fault| fault.overlaps(sync.from, sync.to))
+    };
+    syncs.filter(is_slow).collect()
 }
 
 fn first_writes<'a>(scene: &Scene<'a>) -> BTreeMap<EventId, &'a TraceEvent> {
@@ -98,14 +120,20 @@ fn first_writes<'a>(scene: &Scene<'a>) -> BTreeMap<EventId, &'a TraceEvent> {
     first_writes
 }
 
+/// The waits that end in this step.
 pub(super) fn waits<'a>(
     scene: &Scene<'a>,
     step: &TraceEvent,
 ) -> impl Iterator<Item = &'a Wait> + use<'a> {
     scene.trace.meanings(step).iter().filter_map(|meaning| match meaning {
-        Meaning::Waited(wait) if wait.kind != WaitKind::Lack => Some(&**wait),
+        Meaning::Waited(wait) if !is_open_lack(wait) => Some(&**wait),
         _ => None,
     })
+}
+
+/// Returns `true` if a node still lacks something.
+pub(crate) fn is_open_lack(wait: &Wait) -> bool {
+    wait.kind == WaitKind::Lack && wait.length.is_none()
 }
 
 /// The wait of a rule that ends in this step. Of several, the last one has waited for the others.

@@ -6,6 +6,7 @@ mod reason;
 mod standstill;
 mod walk;
 
+pub(crate) use landmarks::is_open_lack;
 pub(crate) use reason::{Kind, Reason};
 
 use sim_engine::{Ending, Key, Operation, Outage, TraceEvent};

@@ -1,19 +1,27 @@
 //! The reasons for the parts of an outage, in words.
 
-use sim_engine::{NodeId, Wait, WaitKind};
+use sim_engine::{Caption, Detail, NodeId, Wait, WaitKind};
 
+use super::faults::Hop;
 use crate::story::{Scene, words};
 
 /// Why a client is not served for a while.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Eq)]
 pub(crate) struct Reason {
     pub(crate) kind: Kind,
     /// Without initial capital and full stop.
     pub(crate) clause: String,
-    /// That of the clause, if a node has declared it as a wait.
-    pub(crate) template: &'static str,
+    /// The node that `{node}` stands for, and the clause with its values, if it is about a node.
+    pub(crate) caption: Option<(NodeId, Caption)>,
     /// The name of a setting and its value; for a rule, possibly several of them.
     pub(crate) setting: Option<String>,
+}
+
+/// Reasons that read the same are one, whichever node has declared them.
+impl PartialEq for Reason {
+    fn eq(&self, other: &Self) -> bool {
+        (self.kind, &self.clause, &self.setting) == (other.kind, &other.clause, &other.setting)
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,15 +52,35 @@ impl Kind {
 
 impl Reason {
     pub(super) fn new(kind: Kind, clause: impl Into<String>) -> Self {
-        Self { kind, clause: clause.into(), template: "", setting: None }
+        Self { kind, clause: clause.into(), caption: None, setting: None }
+    }
+
+    pub(super) fn captioned(scene: &Scene<'_>, kind: Kind, node: NodeId, what: Caption) -> Self {
+        let clause = words::fill(&what, node, &scene.trace.node_list);
+        Self { kind, clause, caption: Some((node, what)), setting: None }
+    }
+
+    /// A clause with the placeholder `{node}`.
+    pub(super) fn of_node(
+        scene: &Scene<'_>,
+        kind: Kind,
+        node: NodeId,
+        template: &'static str,
+    ) -> Self {
+        Self::captioned(scene, kind, node, Caption { template, values: Vec::new() })
+    }
+
+    /// A clause in which `{node}` is the sender of a message, and `{peer}` its receiver.
+    pub(super) fn of_hop(scene: &Scene<'_>, kind: Kind, hop: Hop, template: &'static str) -> Self {
+        let values = vec![("peer", Detail::Node(hop.to))];
+        Self::captioned(scene, kind, hop.from, Caption { template, values })
     }
 
     pub(super) fn declared(scene: &Scene<'_>, node: NodeId, wait: &Wait) -> Self {
+        let kind = if wait.kind == WaitKind::Lack { Kind::Blocked } else { Kind::Wait };
         Self {
-            kind: if wait.kind == WaitKind::Lack { Kind::Blocked } else { Kind::Wait },
-            clause: words::fill(&wait.what, node, &scene.trace.node_list),
-            template: wait.what.template,
             setting: wait.setting.as_ref().map(|(name, value)| format!("{name} {value}")),
+            ..Self::captioned(scene, kind, node, wait.what.clone())
         }
     }
 
@@ -60,8 +88,12 @@ impl Reason {
         Self::new(Kind::Work, "messages and syncs take their time")
     }
 
-    /// Attempts fail for a reason that a later pass looks for.
-    pub(super) fn failing() -> Self {
-        Self::new(Kind::Unknown, "attempts fail again and again")
+    /// No reason is known. A later pass looks for one.
+    pub(super) fn open() -> Self {
+        Self::new(Kind::Unknown, "the reason is unknown")
+    }
+
+    pub(crate) fn template(&self) -> Option<&'static str> {
+        self.caption.as_ref().map(|(_, caption)| caption.template)
     }
 }

@@ -1,14 +1,14 @@
 //! The reason why attempts keep failing: what a node lacks, the rule that refuses, or a fault.
 
-use sim_engine::{EventKind, Instant, Meaning, NodeId, TraceEvent, Wait, WaitKind};
+use sim_engine::{Ending, EventKind, Instant, Meaning, NodeId, TraceEvent, Wait};
 
 use super::Part;
 use super::faults::{Hindrance, Hop};
-use super::landmarks::ended_rule;
+use super::landmarks::{ended_rule, is_open_lack};
 use super::reason::{Kind, Reason};
 use super::walk::Walk;
 use crate::sort::Sort;
-use crate::story::{Scene, Window, words};
+use crate::story::{Op, Scene, Window, words};
 
 /// The changes of a server after an attempt among which the end of its wait is looked for.
 const RULES_MAX: usize = 8;
@@ -171,6 +171,33 @@ pub(super) fn reason_in(walk: &Walk<'_, '_>, span: Window, outage: Window) -> Op
         .or_else(|| earlier().map(|(reason, _)| Found::lasting(reason)))
 }
 
+/// What the client has seen in a time for which no reason is known.
+pub(super) fn unexplained(walk: &Walk<'_, '_>, span: Window) -> Reason {
+    let ops = &walk.scene.ops;
+    let begun = ops[..ops.partition_point(|op| op.from < span.to)].iter().rev();
+    let own = begun.filter(|op| op.client == walk.client);
+    let during: Vec<&Op<'_>> =
+        own.take_while(|op| op.end.is_none_or(|(at, ..)| at > span.from)).collect();
+    let ends = during.iter().filter_map(|op| op.end);
+    if ends.filter(|(.., ending)| !matches!(ending, Ending::Ok(_))).count() > 1 {
+        return Reason::new(Kind::Unknown, "attempts fail again and again");
+    }
+    let [op] = during[..] else { return Reason::open() };
+    let mut tried = attempts(walk, Window { from: op.from, ..span });
+    let only = tried.next().filter(|_| tried.all(|(at, _)| at == span.to));
+    only.map_or_else(Reason::open, |(_, server)| {
+        let hop = Hop { from: walk.client, to: server };
+        Reason::of_hop(walk.scene, Kind::Unknown, hop, "{node} waits for the reply of {peer}")
+    })
+}
+
+/// The last thing that a node has lacked in an interval.
+pub(super) fn lack_of(scene: &Scene<'_>, node: NodeId, span: Window) -> Option<Reason> {
+    let own = scene.events_between(span.from, span.to).filter(|event| event.node == Some(node));
+    let lacks = own.flat_map(|event| obstacles_of(scene, event)).filter(|found| found.is_lack());
+    lacks.last().map(|lack| lack.reason(scene))
+}
+
 /// The last thing that a node has lacked in `searched`, or else the last rule that has refused,
 /// with the first step in `span` that says the same.
 fn obstacle<'a>(
@@ -196,7 +223,7 @@ enum Obstacle<'a> {
 impl<'a> Obstacle<'a> {
     fn of(node: NodeId, meaning: &'a Meaning) -> Option<Self> {
         match meaning {
-            Meaning::Waited(wait) if wait.kind == WaitKind::Lack => Some(Self::Lack(node, wait)),
+            Meaning::Waited(wait) if is_open_lack(wait) => Some(Self::Lack(node, wait)),
             Meaning::BlockedBy { rule, setting } => Some(Self::Rule { rule, setting }),
             _ => None,
         }

@@ -5,7 +5,7 @@ use std::convert::Infallible;
 
 use crate::engine::Simulation;
 use crate::id::NodeId;
-use crate::protocol::node::Node;
+use crate::protocol::node::{Meaning, Node};
 use crate::scenario::faults::DiskCondition;
 use crate::scenario::{Action, Selector};
 use crate::trace::SelectorMatch;
@@ -54,5 +54,11 @@ impl<N: Node> Simulation<N> {
             Action::Mark => {}
         }
         all
+    }
+
+    /// A command causes no event at its nodes, so only its step can name it.
+    pub(super) fn meanings_of_action(&self, action: &Action<N::Admin>) -> Vec<Meaning> {
+        let Action::Admin { nodes, command } = action else { return Vec::new() };
+        vec![Meaning::Commands { nodes: self.up_nodes(nodes), command: command.to_string() }]
     }
 }

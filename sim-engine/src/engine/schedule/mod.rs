@@ -228,6 +228,7 @@ impl<N: Node> Simulation<N> {
             did: if limit.is_some() { "shorten" } else { step.action.kind() }.to_owned(),
             meant: simulation.meant(&step.action),
         });
+        self.declare(event, |simulation| simulation.meanings_of_action(&step.action));
         if let Action::Fault(Fault::Restart(restart)) = &step.action
             && self.node_list.moving_steps.contains(&step_index)
         {

@@ -395,6 +395,13 @@ pub enum Meaning {
     /// Fact: from now on the node may serve what it has refused, or send clients to a server that
     /// does. The explanation of an outage goes back to it. A change of its role needs no such fact.
     Unblocks,
+    /// Step of a scenario: an administrator sends a command.
+    Commands {
+        /// The running nodes that receive it.
+        nodes: Vec<NodeId>,
+        /// The command, as it is typed.
+        command: String,
+    },
     /// Fact: the reply to a command of an administrator, which `expect.replies` can state.
     Replies {
         /// The command, as it is typed.

@@ -25,6 +25,8 @@ pub struct Wait {
     pub what: Caption,
     /// The name of the setting, as `--set` accepts it, and its value.
     pub setting: Option<(&'static str, String)>,
+    /// The setting of an embedded node, which its host can name in its own terms.
+    pub embedded_setting: Option<(&'static str, String)>,
     /// How long it has lasted; `None` for the time of the timer that has just fired.
     pub length: Option<Duration>,
 }
@@ -41,15 +43,15 @@ pub enum WaitKind {
     /// The node pauses between two attempts, or until its periodic work. A few pauses in a row
     /// count for this wait; more of them have another cause.
     Pause,
-    /// It has not ended: the node lacks voters, replicas or a quorum. The clause names those that
-    /// it needs and those that it has found.
+    /// The node lacks voters, replicas or a quorum. The clause names those that it needs and those
+    /// that it has found. Only with a [length](Wait::lasting) has the lack ended.
     Lack,
 }
 
 impl Wait {
     /// Returns a wait that no setting decides.
     pub const fn new(kind: WaitKind, what: Caption) -> Self {
-        Self { kind, what, setting: None, length: None }
+        Self { kind, what, setting: None, embedded_setting: None, length: None }
     }
 
     /// Names its setting.

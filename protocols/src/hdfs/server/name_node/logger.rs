@@ -8,7 +8,7 @@ use crate::hdfs::facts::Fact;
 use crate::hdfs::message::{Call, Invocation, Message, Refusal, Return};
 use crate::hdfs::roles::Port;
 use crate::hdfs::timers::{Alarm, Timer};
-use crate::hdfs::{Cx, Event, Out};
+use crate::hdfs::{Cx, Event, Out, waits};
 
 /// `dfs.qjournal.queued-edits.limit.mb`: 10 MB, at 100 bytes a call.
 const QUEUE_MAX: usize = 100_000;
@@ -106,11 +106,17 @@ impl Logger {
             (Event::Timer(_), Some(deadline))
                 if self.is_connected || cx.monotonic() >= deadline =>
             {
+                out.explain_wait(|| {
+                    Some(waits::for_journal_nodes(cx.config(), &self.queue.front()?.call))
+                });
                 out.close(self.link());
                 self.is_connected = false;
                 self.end(unreachable, ended, out);
             }
-            (Event::Timer(_), Some(_)) => self.attempt(cx, out),
+            (Event::Timer(_), Some(_)) => {
+                out.explain_wait(|| Some(waits::for_redial(cx.config())));
+                self.attempt(cx, out);
+            }
             _ => {}
         }
         self.begin_next(cx, ended, out);

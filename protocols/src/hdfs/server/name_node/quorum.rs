@@ -6,7 +6,7 @@ use super::logger::{Ended, Logger};
 use crate::hdfs::message::{Call, Invocation, Return};
 use crate::hdfs::roles::JOURNAL_NODE;
 use crate::hdfs::timers::{Alarm, Timer};
-use crate::hdfs::{Cx, Event, Out};
+use crate::hdfs::{Cx, Event, Out, waits};
 use crate::kit::quorum::majority;
 use crate::kit::{Round, of_kind};
 
@@ -75,6 +75,7 @@ impl Quorum {
             Event::Timer(TIMEOUT) => {
                 if let Some(awaited) = &mut self.awaited {
                     awaited.is_overdue = true;
+                    out.explain_wait(|| Some(waits::for_journal_nodes(cx.config(), &awaited.call)));
                 }
                 return;
             }
@@ -94,6 +95,11 @@ impl Quorum {
         }
     }
 
+    fn missing_from(&self, answers: &Answers) -> Vec<NodeId> {
+        let journals = self.loggers.iter().map(|logger| logger.journal);
+        journals.filter(|journal| answers.iter().all(|(from, _)| from != journal)).collect()
+    }
+
     /// Ends the call if a majority has answered it, or no longer can.
     pub(super) fn conclude(&mut self, out: &mut Out) -> Option<Conclusion> {
         let awaited = self.awaited.as_ref()?;
@@ -108,6 +114,11 @@ impl Quorum {
         let answers: Answers = answers.cloned().collect();
         let call = self.awaited.take()?.call;
         out.cancel_timer(TIMEOUT);
+        out.explain_wait(|| {
+            // No client waits for the reads of a standby.
+            let is_lack = successes < needed && !matches!(call, Call::GetEdits { .. });
+            is_lack.then(|| waits::lack_of_journal_nodes(self.missing_from(&answers)))
+        });
         Some(if successes < needed {
             Conclusion::NoMajority
         } else {

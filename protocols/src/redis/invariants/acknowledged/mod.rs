@@ -151,7 +151,10 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
         self.lost_in = events.and_then(|events| events.into_iter().max());
         let is_earlier = |write: &&Write| self.lost_in.is_none_or(|(last, _)| write.event <= last);
         let earlier = self.writes.iter().filter(|write| write.is_acknowledged).filter(is_earlier);
-        Err(violation(&lost, to_u64(earlier.count()), end.node_list()))
+        let holders = end.node_list().ids().zip(&self.holders);
+        let down: Vec<NodeId> =
+            holders.filter(|(_, holder)| holder.version.is_none()).map(|(id, _)| id).collect();
+        Err(violation(&lost, to_u64(earlier.count()), &down, end.node_list()))
     }
 
     fn meanings(&self) -> Vec<Meaning> {
@@ -356,7 +359,7 @@ impl AcknowledgedWrites {
             return Ok(());
         }
         self.lost = 1;
-        Err(violation(&[write], self.acknowledged + 1, look.node_list()))
+        Err(violation(&[write], self.acknowledged + 1, &[], look.node_list()))
     }
 
     /// A master whose data has changed without a command must still have the last writes.
@@ -377,7 +380,8 @@ impl AcknowledgedWrites {
             return Ok(());
         }
         self.lost = u64::try_from(lost.len()).unwrap_or(u64::MAX);
-        let Violation { why, witness, .. } = violation(&lost, self.acknowledged, look.node_list());
+        let Violation { why, witness, .. } =
+            violation(&lost, self.acknowledged, &[], look.node_list());
         Err(Violation::new(why, witness.into_iter().chain([altered])))
     }
 }

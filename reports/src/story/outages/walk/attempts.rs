@@ -4,13 +4,13 @@
 //! has changed meanwhile. There the way leaves the timer for that change: a new leader, a rule that
 //! has ended its wait, or the end of a fault that was in the way of the attempt.
 
-use sim_engine::{EventKind, Instant, NodeId, NodePart, TraceEvent, WaitKind};
+use sim_engine::{Caption, Detail, EventKind, Instant, NodeId, NodePart, TraceEvent, WaitKind};
 
 use super::Walk;
 use crate::story::outages::faults::{Hindrance, Hop};
 use crate::story::outages::landmarks::{Change, ended_rule, waits};
 use crate::story::outages::{Kind, Reason, standstill};
-use crate::story::{Fate, Window, words};
+use crate::story::{Fate, Window};
 
 /// The pauses or attempts in a row that count for their timer.
 const REPEATS_MAX: usize = 3;
@@ -48,14 +48,18 @@ impl<'s, 'a> Walk<'s, 'a> {
         let is_resumed =
             |it: &Hindrance<'_>| it.affects(node, NodePart::Pause) && it.to == fired.at;
         self.blame(Window { from: since, to: fired.at }, is_resumed, &Reason::work());
+        if let Some(repeated) = self.last_repetition(fired, node, since) {
+            return Some(repeated);
+        }
         let is_set =
             |it: &TraceEvent| matches!(it.what, EventKind::TimerSet { timer, .. } if timer == name);
         let begin = self.last_of(node, since, fired.id, is_set);
         let declared = waits(self.scene, fired).find(|wait| wait.length.is_none());
         let kind = declared.map_or(WaitKind::Pause, |wait| wait.kind);
         let unknown = || {
-            let owner = words::name(&self.scene.trace.node_list, node);
-            Reason::new(Kind::Unknown, format!("{owner} waits for its {name} timer"))
+            let values = vec![("timer", Detail::Text(name.to_owned()))];
+            let what = Caption { template: "{node} waits for its {timer} timer", values };
+            Reason::captioned(self.scene, Kind::Unknown, node, what)
         };
         let reason = declared.map_or_else(unknown, |wait| Reason::declared(self.scene, node, wait));
         if kind == WaitKind::Deadline {
@@ -65,6 +69,38 @@ impl<'s, 'a> Walk<'s, 'a> {
         self.on_interval(Interval { node, name, kind, reason, since, until: fired.at, begin })
     }
 
+    /// If a timer gives up an operation that the client was still repeating, its length has held up
+    /// nothing. Returns the other timer that has begun the last attempt.
+    fn last_repetition(
+        &self,
+        fired: &TraceEvent,
+        client: NodeId,
+        since: Instant,
+    ) -> Option<&'a TraceEvent> {
+        let ends_operation = self.scene.events_at(fired.at).any(|event| {
+            event.cause == Some(fired.id) && matches!(event.what, EventKind::Finished { .. })
+        });
+        if !ends_operation {
+            return None;
+        }
+        let earlier = self.scene.events_back_from(fired.at).take_while(|event| event.at > since);
+        let attempts = earlier.filter(|event| {
+            let is_attempt = matches!(
+                event.what,
+                EventKind::Sent { routine: false, .. } | EventKind::Dialed { .. }
+            );
+            is_attempt && event.node == Some(client)
+        });
+        let mut causes = attempts.filter_map(|event| self.scene.causes.get(&event.cause?).copied());
+        let repeated = causes.find(|cause| {
+            let is_within = since < cause.at && cause.id < fired.id;
+            is_within && matches!(cause.what, EventKind::TimerFired { .. })
+        })?;
+        // The way must not pass a change after that attempt.
+        let rest = Window { from: repeated.at, to: fired.at };
+        self.latest_change(client, rest).is_none().then_some(repeated)
+    }
+
     pub(super) fn on_operation(
         &mut self,
         invoked: &TraceEvent,
@@ -72,8 +108,8 @@ impl<'s, 'a> Walk<'s, 'a> {
     ) -> Option<&'a TraceEvent> {
         let is_end = |it: &TraceEvent| matches!(it.what, EventKind::Finished { .. });
         let begin = self.last_of(node, invoked.at, invoked.id, is_end);
-        let name = words::name(&self.scene.trace.node_list, node);
-        let reason = Reason::new(Kind::Wait, format!("{name} is idle until its next operation"));
+        let idle = "{node} is idle until its next operation";
+        let reason = Reason::of_node(self.scene, Kind::Wait, node, idle);
         let since = begin.map_or(self.outage.from, |end| end.at);
         let kind = WaitKind::Pause;
         self.on_interval(Interval {
@@ -112,12 +148,18 @@ impl<'s, 'a> Walk<'s, 'a> {
                 let span = Window { from: since, to: self.now };
                 let of_server =
                     standstill::of_attempt(self, span).filter(|it| it.reason.kind == Kind::Wait);
-                self.claim(since, of_server.map_or_else(Reason::failing, |found| found.reason));
+                self.claim(since, of_server.map_or_else(Reason::open, |found| found.reason));
             }
             (true, false) if interval.kind == WaitKind::Pause => {
                 // Periodic work has gone on all the time, so only its last pause has held it up.
                 self.give_back(last_since);
                 return None;
+            }
+            // No timeout lets an attempt succeed for which nodes are missing.
+            (is_futile, false) if interval.kind == WaitKind::Attempt => {
+                let lack = standstill::lack_of(self.scene, node, Window { from: until, to: until });
+                let otherwise = if is_futile { Reason::open() } else { reason };
+                self.claim(since, lack.unwrap_or(otherwise));
             }
             // An attempt that has led to no success has another reason, if one is known.
             (false, true) if self.leg.is_guess || count > 1 => {
@@ -153,8 +195,10 @@ impl<'s, 'a> Walk<'s, 'a> {
         let recent =
             changes[..end].iter().rev().take_while(|change| change.event.at > interval.from);
         let matters = |change: &&Change<'a>| {
-            let is_asked =
-                |hop: &Hop| hop.to == change.node && (hop.from == node || change.is_new_leader);
+            // A request can reach a new leader or primary through other nodes.
+            let serves = change.is_new_leader
+                || (self.scene.is_client(node) && matches!(change.event.what, EventKind::Fact(_)));
+            let is_asked = |hop: &Hop| hop.to == change.node && (hop.from == node || serves);
             if change.node == node {
                 change.event.at < interval.to
             } else {

@@ -5,14 +5,16 @@ mod attempts;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Duration, EventId, EventKind, Instant, NodeId, NodePart, Outage, TraceEvent};
+use sim_engine::{
+    Duration, EventId, EventKind, Instant, NodeId, NodePart, Outage, TraceEvent, Wait, WaitKind,
+};
 
 use self::attempts::Repeats;
 use super::faults::{Hindrance, Hop};
 use super::landmarks::{Landmarks, ended_rule};
 use super::reason::{Kind, Reason};
 use super::{Part, standstill};
-use crate::story::{Scene, Window, before, words};
+use crate::story::{Scene, Window, before};
 
 /// Periodic work checks a rule this soon after the step from which its time runs.
 const SLACK: Duration = Duration::millis(250);
@@ -118,23 +120,25 @@ impl<'s, 'a> Walk<'s, 'a> {
 
     /// The parts in the order of time.
     pub(super) fn finish(mut self) -> Vec<Part> {
-        self.claim(self.outage.from, Reason::failing());
+        self.claim(self.outage.from, Reason::open());
         let mut parts = std::mem::take(&mut self.parts);
         parts.reverse();
         // The messages between failing attempts belong to them.
         for index in 1..parts.len() {
-            let is_failing = |part: &Part| part.reason == Reason::failing();
+            let is_failing = |part: &Part| part.reason == Reason::open();
             if parts[index].reason.kind == Kind::Work && is_failing(&parts[index - 1]) {
-                parts[index].reason = Reason::failing();
+                parts[index].reason = Reason::open();
             }
         }
         join_equal(&mut parts);
         let resolve = |part: Part| {
-            let is_open = part.reason == Reason::failing();
-            let found = is_open.then(|| standstill::reason_in(&self, part.span, self.outage));
-            match found.flatten() {
-                Some(found) => found.parts(part.span),
-                None => vec![part],
+            let span = part.span;
+            if part.reason != Reason::open() {
+                return vec![part];
+            }
+            match standstill::reason_in(&self, span, self.outage) {
+                Some(found) => found.parts(span),
+                None => vec![Part { span, reason: standstill::unexplained(&self, span) }],
             }
         };
         let mut parts: Vec<Part> = parts.into_iter().flat_map(resolve).collect();
@@ -147,7 +151,10 @@ impl<'s, 'a> Walk<'s, 'a> {
         let node = event.node?;
         if let Some(rule) = ended_rule(self.scene, event).filter(|_| self.passed.insert(event.id)) {
             let since = before(event.at, rule.length?);
-            self.claim(since, Reason::declared(self.scene, node, rule));
+            self.claim(
+                since,
+                self.reason_of_rule(node, rule, Window { from: since, to: event.at }),
+            );
             self.begin_leg(since);
             let begin = self.change_near(node, since, event.id);
             return begin.or_else(|| self.last_input(node, since, event.id));
@@ -179,6 +186,13 @@ impl<'s, 'a> Walk<'s, 'a> {
         }
     }
 
+    /// After a lack has ended, only what the node has said meanwhile names who was missing.
+    fn reason_of_rule(&self, node: NodeId, rule: &Wait, span: Window) -> Reason {
+        let is_lack = rule.kind == WaitKind::Lack;
+        let said = is_lack.then(|| standstill::lack_of(self.scene, node, span)).flatten();
+        said.unwrap_or_else(|| Reason::declared(self.scene, node, rule))
+    }
+
     /// The write that a sync has taken longest to store, if a fault of the disk has held it up.
     /// Otherwise the last one.
     fn begin_of_sync(&self, node: NodeId, synced: &TraceEvent) -> Option<&'a TraceEvent> {
@@ -199,9 +213,8 @@ impl<'s, 'a> Walk<'s, 'a> {
         };
         let hop = Hop { from: node, to };
         let span = Window { from: cause.at, to: event.at };
-        let peer = words::name(&self.scene.trace.node_list, to);
-        let pause = format!("TCP pauses before it repeats a lost packet to {peer}");
-        let pause = Reason::new(Kind::Fault, pause);
+        let pause = "TCP pauses before it repeats a lost packet to {peer}";
+        let pause = Reason::of_hop(self.scene, Kind::Fault, hop, pause);
         let stops = |fault: &Hindrance<'_>| fault.stops(hop) || fault.stops(hop.back());
         let delays = |fault: &Hindrance<'_>| fault.may_delay(hop) || fault.may_delay(hop.back());
         if span.nanos() > 2 * self.landmarks.transit_max {
@@ -261,9 +274,17 @@ impl<'s, 'a> Walk<'s, 'a> {
             let slows = |fault: &Hindrance<'_>| {
                 fault.affects(node, NodePart::Disk) || fault.affects(node, NodePart::Pause)
             };
-            let name = words::name(&self.scene.trace.node_list, node);
-            let rest = Reason::new(Kind::Fault, format!("{name} completes a slow sync"));
+            let rest =
+                Reason::of_node(self.scene, Kind::Fault, node, "{node} completes a slow sync");
             self.blame(Window { from, to }, slows, &rest);
+            // A slow sync outlasts its fault, and also holds up what arrives after that.
+            let landmarks = self.landmarks;
+            for (owner, sync) in landmarks.slow_syncs.iter().rev() {
+                if *owner == node && from < sync.to && sync.from < to {
+                    self.claim(sync.to, Reason::work());
+                    self.claim(sync.from.max(from), rest.clone());
+                }
+            }
         }
         self.claim(from, Reason::work());
     }
@@ -274,9 +295,8 @@ impl<'s, 'a> Walk<'s, 'a> {
             self.leg.hops.push(hop);
         }
         if span.nanos() > self.landmarks.transit_max {
-            let names = [hop.from, hop.to].map(|id| words::name(&self.scene.trace.node_list, id));
-            let late = format!("a message from {} to {} is still on its way", names[0], names[1]);
-            let late = Reason::new(Kind::Fault, late);
+            let late = "a message from {node} to {peer} is still on its way";
+            let late = Reason::of_hop(self.scene, Kind::Fault, hop, late);
             // A reset reaches a client long after another node could have served it.
             let change = self.latest_change(hop.to, span).filter(|it| it.is_new_leader);
             let cut = change.filter(|_| !matches!(arrival.what, EventKind::Delivered { .. }));

@@ -180,7 +180,7 @@ impl<N: Node> Effects<N> {
     }
 
     /// Declares a wait that ends in this step, like [`explain`](Self::explain). The wait of an
-    /// embedded node reaches its host without the setting, which has another name there.
+    /// embedded node reaches its host with its setting in [`Wait::embedded_setting`].
     #[inline]
     pub fn explain_wait(&mut self, wait: impl FnOnce() -> Option<Wait>) {
         if let Some(meanings) = &mut self.meanings {
@@ -361,8 +361,9 @@ impl<N: Node> Effects<N> {
         let mut tickets = Vec::new();
         self.tickets = embedded.tickets;
         for meaning in embedded.meanings.into_iter().flatten() {
-            if let Meaning::Waited(wait) = meaning {
-                self.explain_wait(|| Some(Wait { setting: None, ..*wait }));
+            if let Meaning::Waited(mut wait) = meaning {
+                wait.embedded_setting = wait.setting.take();
+                self.explain_wait(|| Some(*wait));
             }
         }
         for released in embedded.list {

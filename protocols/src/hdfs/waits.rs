@@ -1,0 +1,56 @@
+//! The waits that depend on the state of a node, for the explanation of outages.
+
+#![expect(clippy::needless_pass_by_value, reason = "callers collect nodes only for a caption")]
+
+use sim_engine::{Duration, NodeId, Wait, WaitKind};
+
+use super::Hdfs;
+use super::config::HdfsConfig;
+use super::message::Call;
+use crate::hosted::follows_session_timeout;
+use crate::kit::{by_setting, caption, wait_to_retry};
+
+pub(super) fn for_health(config: &HdfsConfig, silent: Duration) -> Wait {
+    let what = caption!("the ZKFC of {node} waits for the answer to a health check");
+    let wait = Wait::new(WaitKind::Deadline, what).lasting(silent);
+    by_setting!(wait, Hdfs, config.health_rpc_timeout)
+}
+
+pub(super) fn for_step_down(config: &HdfsConfig, peer: NodeId) -> Wait {
+    let what = caption!("{node} waits until {peer} steps down", peer);
+    by_setting!(Wait::new(WaitKind::Deadline, what), Hdfs, config.graceful_fence_timeout)
+}
+
+pub(super) fn for_ssh(config: &HdfsConfig, peer: NodeId) -> Wait {
+    let what = caption!("{node} tries to fence {peer} through SSH", peer);
+    by_setting!(Wait::new(WaitKind::Attempt, what), Hdfs, config.ssh_connect_timeout)
+}
+
+pub(super) fn for_journal_nodes(config: &HdfsConfig, call: &Call) -> Wait {
+    let what = caption!("{node} waits for a majority of the JournalNodes");
+    let wait = Wait::new(WaitKind::Deadline, what);
+    if call.is_of_recovery() {
+        by_setting!(wait, Hdfs, config.recovery_timeout)
+    } else {
+        by_setting!(wait, Hdfs, config.write_timeout)
+    }
+}
+
+pub(super) fn for_redial(config: &HdfsConfig) -> Wait {
+    by_setting!(wait_to_retry(), Hdfs, config.write_timeout)
+}
+
+pub(super) fn lack_of_journal_nodes(missing: Vec<NodeId>) -> Wait {
+    let what =
+        caption!("{node} needs a majority of the JournalNodes, and lacks {missing}", missing);
+    Wait::new(WaitKind::Lack, what)
+}
+
+/// Names the setting behind a wait of ZooKeeper.
+pub(super) fn of_zookeeper(config: &HdfsConfig, wait: Wait) -> Wait {
+    if follows_session_timeout(&wait, &config.zookeeper()) {
+        by_setting!(wait, Hdfs, config.zookeeper_session_timeout)
+    } else {
+        wait
+    }
+}

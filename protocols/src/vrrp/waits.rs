@@ -1,0 +1,32 @@
+//! The waits that depend on the state of a node, for the explanation of outages.
+
+use sim_engine::{Protocol, Wait, WaitKind};
+
+use super::Vrrp;
+use super::config::VrrpConfig;
+use crate::kit::{by_setting, caption, name_setting};
+
+/// Only in version 3 is the skew time a share of the interval.
+pub(super) fn for_skew(config: &VrrpConfig) -> Wait {
+    let what = caption!("{node} waits for its skew time after the master has resigned");
+    let wait = Wait::new(WaitKind::Deadline, what);
+    if config.vrrp_version == 3 { by_setting!(wait, Vrrp, config.advert_int) } else { wait }
+}
+
+pub(super) fn for_script(config: &VrrpConfig) -> Option<Wait> {
+    let wait = Wait::new(WaitKind::Pause, caption!("{node} waits until its script runs again"));
+    let interval = config.track_script?.interval;
+    Some(name_setting(wait, &Vrrp::SPELLINGS, "track_script.interval", interval))
+}
+
+pub(super) fn for_stale_entry(config: &VrrpConfig) -> Wait {
+    by_setting!(for_first_probe(), Vrrp, config.base_reachable_time)
+}
+
+pub(super) fn for_first_probe() -> Wait {
+    Wait::new(WaitKind::Deadline, caption!("{node} trusts its ARP entry"))
+}
+
+pub(super) fn for_arp_reply() -> Wait {
+    Wait::new(WaitKind::Attempt, caption!("{node} waits for an ARP reply"))
+}
