@@ -30,6 +30,8 @@ pub use formats::{
 pub use proof::why;
 pub use report::{Change, Contrast, Report, Source};
 pub use story::{Story, StoryStep};
+#[doc(hidden)]
+pub use timeline::event_words;
 
 #[doc(hidden)]
 #[deprecated = "renamed to `formats`"]

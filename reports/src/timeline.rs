@@ -74,6 +74,11 @@ pub(crate) fn items(trace: &Trace) -> Vec<Item<'_>> {
     items
 }
 
+/// The description of each event that has one, without its node.
+pub fn event_words(trace: &Trace) -> BTreeMap<EventId, String> {
+    items(trace).iter().map(|item| (item.event.id, item.words(&trace.node_list))).collect()
+}
+
 /// Replaces line breaks and other control characters.
 pub(crate) fn one_line(text: &str) -> String {
     text.trim().replace(char::is_control, " ")

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Caption, Duration, Instant, NodeId};
+use sim_engine::{Caption, Duration, FaultView, Instant, NodeId, NodeList};
 
 use crate::report::Report;
 use crate::story::outages::{self, Explained, Kind, Share};
+use crate::story::{fault_words, words};
 
 /// All the time of an outage that has one reason.
 #[derive(Clone, Debug)]
@@ -19,11 +20,32 @@ pub struct OutageReason {
     pub is_blocked: bool,
     /// The reason, without initial capital and full stop.
     pub clause: String,
-    /// The clause with its values, and the node that `{node}` stands for. Rules, ordinary work and
-    /// faults other than a node that is down have none.
+    /// The clause with its values, and the node that `{node}` stands for. Rules and ordinary work
+    /// have none.
     pub caption: Option<(NodeId, Caption)>,
+    /// The node with which the caption begins.
+    pub subject: Option<NodeId>,
+    /// The fault that the clause describes, if that has no caption: a partition, a cut, a pause.
+    pub fault: Option<FaultView>,
     /// The name of a setting and its value.
     pub setting: Option<String>,
+    /// The name of that setting; of several, the first.
+    pub option: Option<String>,
+}
+
+impl OutageReason {
+    /// Writes the clause anew from its values, with the names of this list.
+    ///
+    /// # Panics
+    ///
+    /// May panic if the list has fewer nodes than the run.
+    pub fn clause_for(&self, node_list: &NodeList<()>) -> String {
+        match (&self.caption, &self.fault) {
+            (Some((node, caption)), _) => words::fill(caption, *node, node_list),
+            (None, Some(view)) => fault_words::state(view, node_list),
+            (None, None) => self.clause.clone(),
+        }
+    }
 }
 
 /// For each client, the reasons of all its outages that end after this time.
@@ -41,7 +63,10 @@ pub fn outage_reasons(report: &Report, after: Instant) -> BTreeMap<String, Vec<O
         is_blocked: share.reason.kind == Kind::Blocked,
         clause: share.reason.clause.clone(),
         caption: share.reason.caption.clone(),
+        subject: share.reason.subject(),
+        fault: share.reason.fault.clone(),
         setting: share.reason.setting.clone(),
+        option: share.reason.option().map(str::to_owned),
     };
     let name = |all: &Explained| report.trace.node_list.name(all.outage.client).to_owned();
     by_client

@@ -1,6 +1,8 @@
 //! Descriptions of how a fault begins and ends, for captions and causal chains.
 
-use sim_engine::{FaultView, Meaning, NodeId, NodeList, NodePart, Trace, TraceEvent};
+use sim_engine::{
+    Caption, Detail, FaultView, Meaning, NodeId, NodeList, NodePart, Trace, TraceEvent,
+};
 
 use super::words;
 
@@ -45,6 +47,32 @@ pub(crate) fn ended(trace: &Trace, event: &TraceEvent, view: &FaultView) -> Desc
     declared(trace, event, view, true).unwrap_or_else(|| end_of(view, &trace.node_list))
 }
 
+/// Words a fault without a declared clause as a state.
+pub(crate) fn state(view: &FaultView, node_list: &NodeList<()>) -> String {
+    match view {
+        FaultView::Node { node, part: NodePart::Disk, words } => {
+            let name = words::name(node_list, *node);
+            format!("{name} has a disk fault: {}", words::rounded(words))
+        }
+        FaultView::Network { words } => {
+            format!("the network has a fault: {}", words::rounded(words))
+        }
+        _ => begin_of(view, node_list, None).text,
+    }
+}
+
+/// The nodes that the [`state`] of a fault singles out. A list of all sides singles out none.
+pub(crate) fn singled_out(view: &FaultView, node_list: &NodeList<()>) -> Vec<NodeId> {
+    match view {
+        FaultView::Partition { groups } => {
+            isolated(&sides(groups, node_list)).cloned().unwrap_or_default()
+        }
+        FaultView::Cut { from, to, .. } => from.iter().chain(to).flatten().copied().collect(),
+        FaultView::Network { .. } => Vec::new(),
+        FaultView::Node { node, .. } => vec![*node],
+    }
+}
+
 fn begin_of(view: &FaultView, node_list: &NodeList<()>, lasted: Option<u64>) -> Description {
     match view {
         FaultView::Partition { groups } => partition(groups, node_list),
@@ -87,12 +115,23 @@ fn end_of(view: &FaultView, node_list: &NodeList<()>) -> Description {
     }
 }
 
+/// The groups of a partition that have nodes. The nodes in no group form one more.
+fn sides(groups: &[Vec<NodeId>], node_list: &NodeList<()>) -> Vec<Vec<NodeId>> {
+    let rest = node_list.ids().filter(|id| !groups.iter().any(|group| group.contains(id)));
+    let all = groups.iter().cloned().chain([rest.collect()]);
+    all.filter(|group| !group.is_empty()).collect()
+}
+
+/// The smaller of two sides, if it has at most two nodes.
+fn isolated(sides: &[Vec<NodeId>]) -> Option<&Vec<NodeId>> {
+    let [one, other] = sides else { return None };
+    let few = if one.len() <= other.len() { one } else { other };
+    (few.len() <= 2).then_some(few)
+}
+
 fn partition(groups: &[Vec<NodeId>], node_list: &NodeList<()>) -> Description {
     let list = |group: &Vec<NodeId>| words::and_list(&words::names(node_list, group));
-    // The nodes in no group form one more.
-    let rest = node_list.ids().filter(|id| !groups.iter().any(|group| group.contains(id)));
-    let mut groups: Vec<Vec<NodeId>> = groups.iter().cloned().chain([rest.collect()]).collect();
-    groups.retain(|group| !group.is_empty());
+    let groups = sides(groups, node_list);
     if groups.len() < 2 {
         return Description::of("a partition leaves all nodes on one side".to_owned());
     }
@@ -104,8 +143,7 @@ fn partition(groups: &[Vec<NodeId>], node_list: &NodeList<()>) -> Description {
             parts.join("; ")
         ));
     };
-    let (few, many) = if a.len() <= b.len() { (a, b) } else { (b, a) };
-    if few.len() + many.len() == node_list.len() && few.len() <= 2 {
+    if let Some(few) = isolated(&groups) {
         let is = if few.len() == 1 { "is" } else { "are" };
         return Description::named(format!("{} {is} isolated from all other nodes", list(few)));
     }
@@ -123,6 +161,18 @@ pub(crate) fn declared(
     view: &FaultView,
     is_end: bool,
 ) -> Option<Description> {
+    let (node, caption) = declared_caption(trace, event, view, is_end)?;
+    let starts_with_name = caption.template.starts_with('{');
+    Some(Description { text: caption.fill(node, &trace.node_list), starts_with_name })
+}
+
+/// The [`declared`] clause with its rounded values, and the node that `{node}` stands for.
+pub(crate) fn declared_caption(
+    trace: &Trace,
+    event: &TraceEvent,
+    view: &FaultView,
+    is_end: bool,
+) -> Option<(NodeId, Caption)> {
     let clause = trace.meanings(event).iter().find_map(|meaning| match meaning {
         Meaning::Fault { ends, .. } if is_end => ends.as_ref(),
         Meaning::Fault { begins, .. } => Some(begins),
@@ -130,9 +180,13 @@ pub(crate) fn declared(
     })?;
     // A fault of the network has no node, and its clauses name none.
     let node = if let FaultView::Node { node, .. } = view { *node } else { NodeId::new(0) };
-    let text = clause.fill(node, &trace.node_list);
-    let starts_with_name = clause.template.starts_with('{');
-    Some(Description { text: words::rounded(&text), starts_with_name })
+    let mut caption = clause.clone();
+    for (_, detail) in &mut caption.values {
+        if let Detail::Text(text) = detail {
+            *text = words::rounded(text);
+        }
+    }
+    Some((node, caption))
 }
 
 fn node_fault(name: &str, part: NodePart, words: &str, lasted: Option<u64>) -> Description {
@@ -163,6 +217,18 @@ mod tests {
             is_client: false,
         };
         NodeList::new(names.iter().map(node_spec).collect())
+    }
+
+    #[test]
+    fn a_partition_singles_out_only_a_small_side() {
+        let node_list = node_list(&["n1", "n2", "n3", "n4", "n5", "n6"]);
+        let of = |group: &[u16]| {
+            let groups = vec![group.iter().copied().map(NodeId::new).collect()];
+            singled_out(&FaultView::Partition { groups }, &node_list)
+        };
+        assert_eq!(of(&[1]), [NodeId::new(1)]);
+        assert_eq!(of(&[0, 1, 2, 3]), [4, 5].map(NodeId::new));
+        assert!(of(&[0, 1, 2]).is_empty());
     }
 
     #[test]

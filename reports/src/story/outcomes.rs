@@ -20,7 +20,6 @@ pub(super) fn of_operation(report: &Report, scene: &Scene<'_>, op: &Op<'_>) -> O
         }
         // Its own time limit has not ended it.
         Some((at, event, Ending::Unknown(why))) if !is_timed_out(scene, event) => {
-            let why = words::without_outcome(why);
             (at, event, format!("The outcome of {operation} is unknown to {name}: {why}."), 78)
         }
         Some((at, event, Ending::Unknown(_))) => {

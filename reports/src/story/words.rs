@@ -3,6 +3,8 @@
 use serde::{Serialize, Serializer};
 use sim_engine::{Caption, Detail, Duration, Instant, NodeId, NodeList};
 
+use crate::sort::Sort;
+
 /// The name of a node, or its id if it is unknown.
 pub(crate) fn name(node_list: &NodeList<()>, id: NodeId) -> String {
     if id.index() < node_list.len() { node_list.name(id).to_owned() } else { id.to_string() }
@@ -74,11 +76,6 @@ pub(crate) fn direction(
         _ if both => format!("between {} and {}", side(node_list, from), side(node_list, to)),
         _ => format!("from {} to {}", side(node_list, from), side(node_list, to)),
     }
-}
-
-/// The reason for an unknown outcome, without the remark that it is unknown.
-pub(super) fn without_outcome(why: &str) -> &str {
-    why.trim_end_matches(", outcome unknown")
 }
 
 /// Abbreviates three or more consecutive names: `n1–n3`, `n5`.
@@ -159,6 +156,47 @@ pub(crate) fn fill(caption: &Caption, speaker: NodeId, node_list: &NodeList<()>)
         }
     }
     short.fill(speaker, node_list)
+}
+
+/// The nodes that a caption names, in the order of their placeholders.
+pub(crate) fn named_in(caption: &Caption, speaker: NodeId) -> Vec<NodeId> {
+    let mut nodes = Vec::new();
+    for (_, detail) in placed(caption, speaker) {
+        match detail {
+            Detail::Node(node) => nodes.push(node),
+            Detail::Nodes(several) => nodes.extend(several),
+            _ => {}
+        }
+    }
+    nodes
+}
+
+/// The node with which a caption begins.
+pub(crate) fn subject_of(caption: &Caption, speaker: NodeId) -> Option<NodeId> {
+    match placed(caption, speaker).first()? {
+        (0, Detail::Node(node)) => Some(*node),
+        _ => None,
+    }
+}
+
+/// The values that a caption shows, by the positions of their placeholders.
+fn placed(caption: &Caption, speaker: NodeId) -> Vec<(usize, Detail)> {
+    let placeholder = |name: &str| format!("{{{name}}}");
+    // A text can be the template of an embedded caption.
+    let mut template = caption.template.to_owned();
+    for (name, detail) in &caption.values {
+        if let Detail::Text(text) = detail {
+            template = template.replace(&placeholder(name), text);
+        }
+    }
+    let values = caption.values.iter().cloned().chain([("node", Detail::Node(speaker))]);
+    let mut placed: Vec<(usize, Detail)> = values
+        .filter_map(|(name, detail)| Some((template.find(&placeholder(name))?, detail)))
+        .collect();
+    placed.order_by(|(position, _)| *position);
+    // Of two values with one name, the first is shown.
+    placed.dedup_by_key(|(position, _)| *position);
+    placed
 }
 
 /// Truncates numbers to one decimal: `12.1984 % loss` becomes `12.1 % loss`.
@@ -275,6 +313,25 @@ mod tests {
         let examples = "`SET x 1`, ".repeat(9);
         let why = format!("9 are lost; a failed: {examples}; b failed: {examples}");
         assert_eq!(first_clauses(&why), "9 are lost; a failed; b failed");
+    }
+
+    #[test]
+    fn a_caption_names_the_nodes_of_its_placeholders_in_their_order() {
+        let [speaker, peer, one, other] = [0, 1, 2, 3].map(NodeId::new);
+        let values = vec![("found", Detail::Nodes(vec![one, other])), ("peer", Detail::Node(peer))];
+        let caption = |template| Caption { template, values: values.clone() };
+
+        let lack = caption("{node} needs {peer}, and finds {found}");
+        assert_eq!(named_in(&lack, speaker), [speaker, peer, one, other]);
+        assert_eq!(subject_of(&lack, speaker), Some(speaker));
+
+        let wait = caption("the controller waits for {peer}");
+        assert_eq!(named_in(&wait, speaker), [peer]);
+        assert_eq!(subject_of(&wait, speaker), None);
+
+        let embedded = lack.within("{group}: {sentence}", ("group", Detail::Text("g1".to_owned())));
+        assert_eq!(named_in(&embedded, speaker), [speaker, peer, one, other]);
+        assert_eq!(subject_of(&embedded, speaker), None);
     }
 
     #[test]

@@ -211,7 +211,7 @@ fn short_name(address: &Address, label: &str, system: &System) -> Option<String>
     let all = system.processes.iter().map(|process| &process.address);
     let is_alone = all.clone().all(|other| other.host != *host || other == address);
     if host.parse::<Ipv4Addr>().is_err() {
-        // Without a digit, it could be a selector or a word of a reason. Clients are `app1`.
+        // Without a digit, it could be a selector. Clients are `app1`.
         let stem = label.trim_end_matches(char::is_numeric);
         let is_distinct =
             label.contains(char::is_numeric) && !matches!(stem, "" | "app" | "local" | "waiter");

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use partitura::Problem;
 use reports::Report;
 use reports::formats::{OutageReason, outage_reasons};
-use sim_engine::Instant;
+use sim_engine::{Detail, FaultView, Instant, NodeList, NodePart, NodeSpec};
 
 use super::case::{Case, Node};
 use super::deployment::{Kind, Role};
@@ -24,13 +24,12 @@ const MILLIS_MIN: u64 = 50;
 const OWN_SETTINGS: &str = "client_";
 const WAITING_CLIENT: &str = "a client that waits on its connection (redis-py 5)";
 
-/// The reasons for each probe of a study, with the names of the case that was recorded.
+/// The reasons for each probe of a study. The id of a server is its position in the case.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reasons {
     outages: Vec<Vec<OutageReason>>,
-    names: Vec<String>,
     /// The position of the master of each slot that begins a range.
-    masters: BTreeMap<String, usize>,
+    masters: BTreeMap<u64, usize>,
 }
 
 /// Why a failure has its effect on one group.
@@ -54,18 +53,20 @@ impl Reasons {
             return Ok(Self::default());
         }
         let report = recorded(case, study, String::new())?;
+        let recorded_names = report.trace.node_list.iter().map(|(_, spec)| &spec.name);
+        let names = case.nodes.iter().map(|node| &node.name);
+        assert!(recorded_names.take(case.nodes.len()).eq(names), "servers keep their positions");
         let mut outages =
             outage_reasons(&report, Instant::ZERO + study.typical.schedule.last_fault);
         let writers = scenario::writers(case).into_iter().take(case.probes.len());
         let first_slots = |(position, node): (usize, &Node<'_>)| -> Vec<_> {
-            node.process.slots().iter().map(|range| (range.start().to_string(), position)).collect()
+            node.process.slots().iter().map(|range| (u64::from(*range.start()), position)).collect()
         };
         Ok(Self {
             outages: writers
                 .map(|writer| outages.remove(&writer.name).unwrap_or_default())
                 .map(|parts| main_parts(with_distinct_lacks(parts, case)))
                 .collect(),
-            names: case.nodes.iter().map(|node| node.name.clone()).collect(),
             masters: case.nodes.iter().enumerate().flat_map(first_slots).collect(),
         })
     }
@@ -77,29 +78,31 @@ impl Reasons {
             || study.lasts_as_long_as_fault(case.failure.fault, probe);
         let recorded = self.outages.get(probe).filter(|_| summary.writes != Writes::Unaffected);
         // After a failover, the client has waited for the new master and not for the paused one.
-        let holds = |part: &&OutageReason| is_stopped || !part.clause.ends_with(" is paused");
+        let holds = |part: &&OutageReason| is_stopped || !is_pause(part);
         let parts: Vec<&OutageReason> = recorded.into_iter().flatten().filter(holds).collect();
         let clause = |part: &OutageReason| {
-            let setting = part.setting.as_ref().filter(|text| !text.starts_with(OWN_SETTINGS));
+            let setting = part.setting.as_ref().filter(|_| !has_own_setting(part));
             let setting = setting.map(|setting| format!(" ({setting})")).unwrap_or_default();
-            self.renamed(&part.clause, case) + &setting
+            self.clause(part, case) + &setting
         };
+        // The length of what does not end is that of the run.
+        let is_endless = |part: &OutageReason| summary.writes == Writes::Stop && !part.is_wait;
         let line = |part: &OutageReason| {
-            // The length of what does not end is that of the run.
-            if summary.writes == Writes::Stop && !part.is_wait {
-                return Some(clause(part));
+            if is_endless(part) {
+                return clause(part);
             }
-            let millis = part.length.as_millis();
-            (millis >= MILLIS_MIN).then(|| format!("{}: {}", seconds(millis), clause(part)))
+            format!("{}: {}", seconds(part.length.as_millis()), clause(part))
         };
-        let mut lines: Vec<String> = parts.iter().copied().filter_map(line).collect();
+        let mut told = parts.clone();
+        told.retain(|part| is_endless(part) || part.length.as_millis() >= MILLIS_MIN);
+        let mut lines: Vec<String> = told.iter().copied().map(line).collect();
         let longest = parts.iter().copied().max_by_key(|part| {
             (is_stopped && part.is_blocked, is_stopped && !part.is_wait, part.length)
         });
         let mut main = longest.map(clause);
         if is_stopped {
-            main = obstacles(case, probe, "").into_iter().next().or(main);
-            lines.extend(obstacles(case, probe, &lines.join("; ")));
+            main = obstacles(case, probe, &[]).into_iter().next().or(main);
+            lines.extend(obstacles(case, probe, &told));
         }
         let Effect { outages, without_writes, .. } = study.typical.effects[probe];
         if outages > 1 && summary.writes == Writes::Resume {
@@ -117,53 +120,84 @@ impl Reasons {
         Why { main: if summary.writes == Writes::Stop { main } else { loss.or(main) }, lines }
     }
 
-    /// Replaces the names and slots of the recorded case by the addresses and slots of this one.
-    fn renamed(&self, clause: &str, case: &Case<'_>) -> String {
-        // These clauses list the nodes on both sides, and the simulated clients among them.
-        if clause.starts_with("the network is partitioned") || clause.contains(" isolated from ") {
+    /// Writes a recorded reason with the addresses and slots of this case.
+    fn clause(&self, part: &OutageReason, case: &Case<'_>) -> String {
+        // Its own clause lists the nodes on both sides, and the simulated clients among them.
+        if matches!(part.fault, Some(FaultView::Partition { .. })) {
             return case.failure.to_string();
         }
-        let mut previous = "";
-        let words = clause.split(' ').map(|text| {
-            let word = bare(text);
-            let is_slot = std::mem::replace(&mut previous, word) == "slot";
-            let own = if let Some(position) = self.names.iter().position(|name| name == word) {
-                case.nodes[position].process.address.to_string()
-            } else if let Some(master) = self.masters.get(word).filter(|_| is_slot) {
-                case.nodes[*master].process.slots()[0].start().to_string()
-            } else if word.trim_end_matches(char::is_numeric) == "app" {
-                "the client".to_owned()
-            } else {
-                word.to_owned()
-            };
-            own + &text[word.len()..]
-        });
-        words.collect::<Vec<_>>().join(" ")
+        let mut own = part.clone();
+        for (name, detail) in own.caption.iter_mut().flat_map(|(_, caption)| &mut caption.values) {
+            if *name == "slot"
+                && let Detail::Number(slot) = detail
+                && let Some(master) = self.masters.get(&*slot)
+            {
+                *slot = u64::from(*case.nodes[*master].process.slots()[0].start());
+            }
+        }
+        own.clause_for(&addresses(case))
     }
 }
 
-/// A word of a clause without what follows it.
-fn bare(text: &str) -> &str {
-    text.trim_end_matches("'s").trim_end_matches([',', ':', ';'])
+/// The nodes of a run, as the reader knows them.
+fn addresses(case: &Case<'_>) -> NodeList<()> {
+    let spec = |name: String, is_client: bool| NodeSpec {
+        name,
+        kind: String::new(),
+        role: (),
+        place: None,
+        is_client,
+    };
+    let servers = case.nodes.iter().map(|node| spec(node.process.address.to_string(), false));
+    let clients = scenario::writers(case).into_iter().enumerate().map(|(position, writer)| {
+        let is_probe = position < case.probes.len();
+        spec(if is_probe { "the client".to_owned() } else { writer.name }, true)
+    });
+    NodeList::new(servers.chain(clients).collect())
+}
+
+fn is_pause(part: &OutageReason) -> bool {
+    matches!(part.fault, Some(FaultView::Node { part: NodePart::Pause, .. }))
+}
+
+fn has_own_setting(part: &OutageReason) -> bool {
+    part.option.as_ref().is_some_and(|option| option.starts_with(OWN_SETTINGS))
+}
+
+/// Whether Sentinels lack voters, or votes: the only rule of theirs that no option decides.
+fn lacks_majority(part: &OutageReason) -> bool {
+    match &part.caption {
+        Some((_, caption)) => caption.values.iter().any(|(name, _)| *name == "voters"),
+        None => part.is_blocked && part.option.is_none(),
+    }
+}
+
+/// Whether two reasons differ at most in their nodes.
+fn are_alike(one: &OutageReason, other: &OutageReason) -> bool {
+    let (Some((_, first)), Some((_, second))) = (&one.caption, &other.caption) else {
+        return one.clause == other.clause;
+    };
+    let are_same = |detail: &Detail, counterpart: &Detail| {
+        matches!(detail, Detail::Node(_) | Detail::Nodes(_)) || detail == counterpart
+    };
+    let mut pairs = first.values.iter().zip(&second.values);
+    first.template == second.template
+        && pairs.all(|((_, detail), (_, counterpart))| are_same(detail, counterpart))
 }
 
 /// Joins what several nodes lack, and leaves out what nodes lack that the client cannot reach.
 fn with_distinct_lacks(parts: Vec<OutageReason>, case: &Case<'_>) -> Vec<OutageReason> {
-    let position = |word: &str| case.nodes.iter().position(|node| node.name == bare(word));
-    let lack = |clause: &str| -> String {
-        clause.split(' ').filter(|&word| position(word).is_none()).collect()
-    };
     let mut kept: Vec<OutageReason> = Vec::new();
     for part in parts {
-        let subject = part.clause.split(' ').next().and_then(position);
-        let is_cut_off = case.failure.fault == Fault::Cut
-            && subject.is_some_and(|subject| case.nodes[subject].fails[0]);
+        let subject = part.subject.and_then(|subject| case.nodes.get(subject.index()));
+        let is_cut_off =
+            case.failure.fault == Fault::Cut && subject.is_some_and(|subject| subject.fails[0]);
         if part.is_blocked && is_cut_off {
             continue;
         }
-        let same = kept.iter().position(|earlier| {
-            earlier.is_blocked && part.is_blocked && lack(&earlier.clause) == lack(&part.clause)
-        });
+        let same = kept
+            .iter()
+            .position(|earlier| earlier.is_blocked && part.is_blocked && are_alike(earlier, &part));
         match same {
             Some(index) => kept[index].length = kept[index].length + part.length,
             None => kept.push(part),
@@ -172,8 +206,9 @@ fn with_distinct_lacks(parts: Vec<OutageReason>, case: &Case<'_>) -> Vec<OutageR
     kept
 }
 
-/// What the processes that are left cannot do, unless the `recorded` reasons say so.
-fn obstacles(case: &Case<'_>, probe: usize, recorded: &str) -> Vec<String> {
+/// What the processes that are left cannot do, unless the `told` reasons say so.
+fn obstacles(case: &Case<'_>, probe: usize, told: &[&OutageReason]) -> Vec<String> {
+    let is_told = |option: &str| told.iter().any(|part| part.option.as_deref() == Some(option));
     let mut lines = Vec::new();
     // In a sequence, the master at the last fault depends on the run.
     let is_sequence = case.failure.order().is_some_and(|order| order != Order::Together);
@@ -188,7 +223,7 @@ fn obstacles(case: &Case<'_>, probe: usize, recorded: &str) -> Vec<String> {
     if is_left(&master) {
         let needed = master.process.number("min-replicas-to-write").unwrap_or(0);
         let is_short = usize::try_from(needed).is_ok_and(|needed| replicas.len() < needed);
-        if is_short && !recorded.contains("min-replicas-to-write") {
+        if is_short && !is_told("min-replicas-to-write") {
             let address = &master.process.address;
             lines.push(format!(
                 "{address} has too few replicas to take writes (min-replicas-to-write {needed})"
@@ -205,14 +240,14 @@ fn obstacles(case: &Case<'_>, probe: usize, recorded: &str) -> Vec<String> {
             let subject = if left == 1 { "Sentinel is" } else { "Sentinels are" };
             lines.push(format!("{left} {subject} left, and the quorum is {quorum}"));
         }
-        if left < majority && !recorded.contains("majority") {
+        if left < majority && !told.iter().copied().any(lacks_majority) {
             lines.push(format!(
                 "a failover needs a majority of all Sentinels ({majority} of {all}), and has {left}"
             ));
         }
         let is_barred =
             replicas.iter().all(|replica| replica.number("replica-priority") == Some(0));
-        if is_barred && !replicas.is_empty() && !recorded.contains("replica-priority") {
+        if is_barred && !replicas.is_empty() && !is_told("replica-priority") {
             let has_renamed = replicas.iter().any(|replica| replica.rejects_promotion);
             let setting = if has_renamed { "rename-command" } else { "replica-priority 0" };
             let names: Vec<_> =

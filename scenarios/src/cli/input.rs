@@ -49,6 +49,7 @@ pub(super) fn failure(file: &str) -> Result<Failure, Problem> {
 /// Parses the text of a failure file.
 pub(super) fn parse_failure(file: &str, text: &str) -> Result<Failure, Problem> {
     let failure = Failure::parse(shipped(), file, text)?;
+    failure.check_has_servers(file)?;
     if is_outdated(text) {
         note_outdated(file);
     }

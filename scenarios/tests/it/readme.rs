@@ -32,11 +32,14 @@ fn the_guide_quotes_the_example() {
     let guide = read("protocols/GUIDE.md");
     let example = include_str!("../../examples/store/protocol.rs");
     let program = include_str!("../../examples/store/main.rs");
-    let first_test = read("scenarios/harness/tests/chain.rs");
-    assert!(guide.contains(&first_test) && first_test.lines().count() <= 60);
+    let gossip = read("scenarios/harness/tests/gossip.rs");
+    let chain = read("scenarios/harness/tests/chain.rs");
+    for test in [&gossip, &chain] {
+        assert!(guide.contains(test.as_str()) && test.lines().count() <= 60);
+    }
     let quotes = guide.split("```rust\n").skip(1).filter_map(|rest| rest.split("```").next());
     for quote in quotes {
-        let is_quoted = [example, program, &first_test].iter().any(|file| file.contains(quote));
+        let is_quoted = [example, program, &gossip, &chain].iter().any(|file| file.contains(quote));
         assert!(is_quoted, "not in an example:\n{quote}");
     }
     let lines = example.lines().count() + include_str!("../../examples/store.json").lines().count();

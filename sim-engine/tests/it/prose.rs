@@ -5,15 +5,17 @@ use std::collections::BTreeSet;
 use super::tidy::{File, assert_none, code, files};
 
 /// The code that selects marks and measures runs.
-const CHECKED: [&str; 9] = [
+const CHECKED: [&str; 11] = [
     "reports/src/comparison/",
     "reports/src/figure/",
     "reports/src/measure/",
+    "reports/src/proof/outage/",
     "reports/src/report.rs",
     "reports/src/story/",
     "reports/src/timeline.rs",
     "reports/src/why/",
     "scenarios/harness/src/run/report.rs",
+    "scenarios/src/audit/why.rs",
     "scenarios/src/compare/",
 ];
 
@@ -37,22 +39,20 @@ const ALLOWED: [(&str, &str); 23] = [
     ("figure/captions.rs", "subtitle"),
     ("figure/chart_page.rs", "description"),
     ("figure/layout/lanes.rs", "kind"),
-    ("figure/marks/clients.rs", "ending"),
     ("figure/marks/message_labels.rs", "repetitions"),
     ("figure/marks/node_faults.rs", "label"),
-    ("figure/marks/outages.rs", "option"),
     ("figure/marks/timers.rs", "timer_words"),
     ("figure/tables/owners.rs", "table"),
     ("story/fault_words.rs", "declared"),
     ("story/why.rs", "fact"),
-    (
-        "story/words.rs",
-        "first_clauses fmt full_stop has_verb_of ranges rounded serialize two without_outcome",
-    ),
+    ("story/words.rs", "first_clauses fmt full_stop has_verb_of ranges rounded serialize two"),
     // `nodes_in` finds the nodes that a caption names, and `is_about` the invariant
     // that an unmet expectation names. Both are identifiers from the scenario.
     ("story/draft/mod.rs", "nodes_in predicate_of"),
     ("report.rs", "changes_text is_about main_clause"),
+    // The names of options and of placeholders are identifiers, too.
+    ("story/outages/reason.rs", "option"),
+    ("audit/why.rs", "clause has_own_setting lacks_majority"),
     // No table has the letter that is the name of a node.
     ("figure/tables/place.rs", "letters"),
     // Decimal numbers for JSON, headings, and keywords of scenario files.

@@ -73,7 +73,6 @@ pub(crate) fn ending(op: &Op<'_>) -> (OpEnd, String, String) {
         Some(Ending::Ok(reply)) => (OpEnd::Ok, format!("✓ {reply}"), format!("✓ {reply}")),
         Some(Ending::Failed(why)) => (OpEnd::Failed, format!("✕ {why}"), "✕".to_owned()),
         Some(Ending::Unknown(why)) => {
-            let why = why.trim_end_matches(", outcome unknown");
             (OpEnd::Unknown, format!("? {why}, outcome unknown"), "? unknown".to_owned())
         }
         None => open(),

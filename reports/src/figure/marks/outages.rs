@@ -74,7 +74,7 @@ fn visible(explained: &Explained) -> Vec<Stretch<'_>> {
 fn texts(stretch: &Stretch<'_>) -> [String; 4] {
     let length = words::length(stretch.nanos);
     let clause = format!("{length}: {}", stretch.reason.clause);
-    match option(stretch) {
+    match stretch.reason.option() {
         Some(option) => {
             [format!("{clause} ({option})"), clause, format!("{length}: {option}"), length]
         }
@@ -107,18 +107,14 @@ fn note_below(stretch: &Stretch<'_>, rect: Rect) -> Option<Label> {
     let [_, _, shortest, length] = texts(stretch);
     let fits = |text: &str| Font::SMALL.width(text) + 60 < rect.w;
     // The name of a setting is never translated.
-    let text = option(stretch).map_or(stretch.reason.clause.clone(), |name| fragment(name.into()));
+    let option = stretch.reason.option();
+    let text = option.map_or(stretch.reason.clause.clone(), |name| fragment(name.into()));
     let tag = Tag::new(text, Font::SMALL, Token::Ink);
     let lefts = [rect.x, rect.x + 150, rect.mid_x() - tag.rect.w / 2, rect.right() - tag.rect.w];
     let spots = lefts.map(|left| (left, rect.bottom() + 80, i64::from((left - rect.x).abs() / 20)));
     // A longer note would stand below the next part.
     (fits(&length) && !fits(&shortest) && tag.rect.w < 3 * rect.w / 2)
         .then(|| Label::new(Rank::Wait).form(tag, spots, 300))
-}
-
-/// The name of its setting.
-fn option<'s>(stretch: &Stretch<'s>) -> Option<&'s str> {
-    stretch.reason.setting.as_deref()?.split([' ', '=']).next()
 }
 
 /// The room for the labels of the longest parts.

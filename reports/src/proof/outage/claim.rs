@@ -4,7 +4,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use sim_engine::{
-    Duration, Ending, EventId, EventKind, FaultView, Instant, Meaning, NodeId, NodePart, Operation,
+    Duration, Ending, EventId, EventKind, FaultView, Instant, Meaning, NodeId, NodeList, NodePart,
+    Operation,
 };
 
 use crate::report::violations;
@@ -21,7 +22,7 @@ const RATIO_MAX: u64 = 50;
 const IN_FLIGHT_MAX: Duration = Duration::millis(250);
 /// The hues of the waits. Green is left to leaders and acknowledged writes.
 const HUES: [u8; SENTENCES_MAX] = [0, 1, 5, 7, 3];
-/// The rest of this clause lists all nodes. The lanes show the sides instead.
+/// Replaces a clause that lists all nodes. The lanes show the sides instead.
 const PARTITIONED: &str = "the network is partitioned";
 
 /// One outage of one client.
@@ -44,6 +45,10 @@ pub(super) struct Claim {
 pub(super) struct Wait {
     pub(super) spans: Vec<Window>,
     pub(super) clause: String,
+    /// The nodes that the clause names.
+    nodes: Vec<NodeId>,
+    /// The node that waits. A fault has none.
+    pub(super) waiter: Option<NodeId>,
     pub(super) setting: Option<String>,
     pub(super) ink: Token,
     pub(super) tint: Token,
@@ -78,17 +83,14 @@ impl Claim {
         let end = scene.trace.end.max(last);
         let window = Window { from: before(first, margin), to: (last + margin).min(end) };
         let has_ended = explained.outage.has_ended;
-        Some(Self { client, origin, window, outage, has_ended, waits: waits(explained), loss })
+        let waits = waits(explained, &scene.trace.node_list);
+        Some(Self { client, origin, window, outage, has_ended, waits, loss })
     }
 
     /// The old and the new leader, the nodes of the sentences, the failed ones, and the clients.
     pub(super) fn nodes(&self, scene: &Scene<'_>) -> Vec<NodeId> {
         let ids = || scene.trace.node_list.ids();
-        let clauses = self.waits.iter().flat_map(|wait| wait.clause.split(' '));
-        let named = clauses.filter_map(|word| {
-            let name = word.trim_end_matches([',', ':', ';']).trim_end_matches("'s");
-            ids().find(|id| scene.trace.node_list.name(*id) == name)
-        });
+        let named = self.waits.iter().flat_map(|wait| wait.nodes.iter().copied());
         let failed = ids().filter(|id| !self.faults(scene, *id).is_empty());
         let servers = self.leaders(scene).into_iter().chain(named).chain(failed);
         let servers = servers.filter(|id| !scene.is_client(*id));
@@ -160,10 +162,6 @@ impl Wait {
         longest.map_or(Instant::ZERO, |span| span.from + Duration::nanos(span.nanos() / 2))
     }
 
-    pub(super) fn is_of(&self, name: &str) -> bool {
-        self.ink != Token::Fault && self.clause.split(' ').next() == Some(name)
-    }
-
     /// Its length, and the setting that determines it.
     pub(super) fn heading(&self) -> String {
         let length = words::length(self.nanos());
@@ -173,7 +171,7 @@ impl Wait {
 }
 
 /// The longest reasons, and the others as one.
-fn waits(explained: &Explained) -> Vec<Wait> {
+fn waits(explained: &Explained, node_list: &NodeList<()>) -> Vec<Wait> {
     let total = explained.outage.length().as_nanos();
     let is_long = |nanos: u64| nanos > total / RATIO_MAX;
     let mut shares = explained.shares();
@@ -183,15 +181,15 @@ fn waits(explained: &Explained) -> Vec<Wait> {
         shares.truncate(SENTENCES_MAX - 1);
     }
     let named = shares.iter().zip(HUES).map(|(share, hue)| {
-        let Reason { kind, clause, setting, .. } = share.reason;
+        let Reason { kind, clause, fault, setting, .. } = share.reason;
         let is_fault = *kind == Kind::Fault;
+        let nodes = share.reason.nodes(node_list);
+        let lists_all = matches!(fault, Some(FaultView::Partition { .. })) && nodes.is_empty();
         Wait {
             spans: spans(explained, |reason| reason == share.reason),
-            clause: if clause.starts_with(PARTITIONED) {
-                PARTITIONED.into()
-            } else {
-                clause.clone()
-            },
+            clause: if lists_all { PARTITIONED.into() } else { clause.clone() },
+            nodes,
+            waiter: share.reason.subject().filter(|_| !is_fault),
             setting: setting.clone(),
             ink: if is_fault { Token::Fault } else { Token::Epoch(hue) },
             tint: if is_fault { Token::FaultTint } else { Token::Tint(hue) },
@@ -201,6 +199,8 @@ fn waits(explained: &Explained) -> Vec<Wait> {
     let rest = Wait {
         spans: spans(explained, |reason| shares.iter().all(|share| share.reason != reason)),
         clause: "shorter waits add up".to_owned(),
+        nodes: Vec::new(),
+        waiter: None,
         setting: None,
         ink: Token::Muted,
         tint: Token::Neutral,

@@ -157,7 +157,7 @@ impl Plot<'_, '_> {
         }
         sketch.line((self.left, y), (self.right, y), Token::Lane, 10);
         self.leadership(sketch, node, y);
-        for wait in self.claim.waits.iter().filter(|wait| wait.is_of(&spec.name)) {
+        for wait in self.claim.waits.iter().filter(|wait| wait.waiter == Some(node)) {
             for span in &wait.spans {
                 // Below the bar of a leader.
                 sketch.put(rect(self.area(*span, y + 125, 40)).fill(wait.ink));

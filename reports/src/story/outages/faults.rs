@@ -1,9 +1,9 @@
 //! The faults that can hold up a message, a timer or a sync.
 
-use sim_engine::{FaultView, Instant, Meaning, NodeId, NodePart, TraceEvent};
+use sim_engine::{FaultView, Instant, Meaning, NodeId, NodePart};
 
 use super::reason::{Kind, Reason};
-use crate::story::{Scene, fault_words, words};
+use crate::story::Scene;
 
 /// A message on the way to the end of an outage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,26 +49,11 @@ pub(super) fn all<'a>(scene: &Scene<'a>) -> Vec<Hindrance<'a>> {
         Some(Hindrance {
             from: fault.from,
             to: fault.to.unwrap_or(Instant::NEVER),
-            reason: Reason::new(Kind::Fault, clause(scene, began, fault.view)),
+            reason: Reason::of_fault(scene, began, fault.view),
             what: What::Fault(fault.view, scene.trace.meanings(began)),
         })
     });
     downs.chain(faults).collect()
-}
-
-/// Words a fault as a state.
-fn clause(scene: &Scene<'_>, began: &TraceEvent, view: &FaultView) -> String {
-    let is_declared = fault_words::declared(scene.trace, began, view, false).is_some();
-    match view {
-        FaultView::Node { node, part: NodePart::Disk, words } if !is_declared => {
-            let name = words::name(&scene.trace.node_list, *node);
-            format!("{name} has a disk fault: {}", words::rounded(words))
-        }
-        FaultView::Network { words } if !is_declared => {
-            format!("the network has a fault: {}", words::rounded(words))
-        }
-        _ => fault_words::began(scene.trace, began, view, None).text,
-    }
 }
 
 impl Hindrance<'_> {

@@ -1,9 +1,9 @@
 //! The reasons for the parts of an outage, in words.
 
-use sim_engine::{Caption, Detail, NodeId, Wait, WaitKind};
+use sim_engine::{Caption, Detail, FaultView, NodeId, NodeList, TraceEvent, Wait, WaitKind};
 
 use super::faults::Hop;
-use crate::story::{Scene, words};
+use crate::story::{Scene, fault_words, words};
 
 /// Why a client is not served for a while.
 #[derive(Clone, Debug, Eq)]
@@ -11,8 +11,10 @@ pub(crate) struct Reason {
     pub(crate) kind: Kind,
     /// Without initial capital and full stop.
     pub(crate) clause: String,
-    /// The node that `{node}` stands for, and the clause with its values, if it is about a node.
+    /// The node that `{node}` stands for, and the clause with its values, if it has any.
     pub(crate) caption: Option<(NodeId, Caption)>,
+    /// The fault that the clause describes, if that has no caption.
+    pub(crate) fault: Option<FaultView>,
     /// The name of a setting and its value; for a rule, possibly several of them.
     pub(crate) setting: Option<String>,
 }
@@ -52,12 +54,12 @@ impl Kind {
 
 impl Reason {
     pub(super) fn new(kind: Kind, clause: impl Into<String>) -> Self {
-        Self { kind, clause: clause.into(), caption: None, setting: None }
+        Self { kind, clause: clause.into(), caption: None, fault: None, setting: None }
     }
 
     pub(super) fn captioned(scene: &Scene<'_>, kind: Kind, node: NodeId, what: Caption) -> Self {
         let clause = words::fill(&what, node, &scene.trace.node_list);
-        Self { kind, clause, caption: Some((node, what)), setting: None }
+        Self { caption: Some((node, what)), ..Self::new(kind, clause) }
     }
 
     /// A clause with the placeholder `{node}`.
@@ -74,6 +76,14 @@ impl Reason {
     pub(super) fn of_hop(scene: &Scene<'_>, kind: Kind, hop: Hop, template: &'static str) -> Self {
         let values = vec![("peer", Detail::Node(hop.to))];
         Self::captioned(scene, kind, hop.from, Caption { template, values })
+    }
+
+    pub(super) fn of_fault(scene: &Scene<'_>, began: &TraceEvent, view: &FaultView) -> Self {
+        if let Some((node, what)) = fault_words::declared_caption(scene.trace, began, view, false) {
+            return Self::captioned(scene, Kind::Fault, node, what);
+        }
+        let clause = fault_words::state(view, &scene.trace.node_list);
+        Self { fault: Some(view.clone()), ..Self::new(Kind::Fault, clause) }
     }
 
     pub(super) fn declared(scene: &Scene<'_>, node: NodeId, wait: &Wait) -> Self {
@@ -95,5 +105,25 @@ impl Reason {
 
     pub(crate) fn template(&self) -> Option<&'static str> {
         self.caption.as_ref().map(|(_, caption)| caption.template)
+    }
+
+    /// The node with which its caption begins.
+    pub(crate) fn subject(&self) -> Option<NodeId> {
+        let (node, caption) = self.caption.as_ref()?;
+        words::subject_of(caption, *node)
+    }
+
+    /// The nodes that it singles out, in the order of its clause.
+    pub(crate) fn nodes(&self, node_list: &NodeList<()>) -> Vec<NodeId> {
+        match (&self.caption, &self.fault) {
+            (Some((node, caption)), _) => words::named_in(caption, *node),
+            (None, Some(view)) => fault_words::singled_out(view, node_list),
+            (None, None) => Vec::new(),
+        }
+    }
+
+    /// The name of its first setting.
+    pub(crate) fn option(&self) -> Option<&str> {
+        self.setting.as_deref()?.split([' ', '=']).next()
     }
 }

@@ -1,6 +1,6 @@
 //! The reason why attempts keep failing: what a node lacks, the rule that refuses, or a fault.
 
-use sim_engine::{Ending, EventKind, Instant, Meaning, NodeId, TraceEvent, Wait};
+use sim_engine::{Caption, Detail, Ending, EventKind, Instant, Meaning, NodeId, TraceEvent, Wait};
 
 use super::Part;
 use super::faults::{Hindrance, Hop};
@@ -8,7 +8,7 @@ use super::landmarks::{ended_rule, is_open_lack};
 use super::reason::{Kind, Reason};
 use super::walk::Walk;
 use crate::sort::Sort;
-use crate::story::{Op, Scene, Window, words};
+use crate::story::{Op, Scene, Window};
 
 /// The changes of a server after an attempt among which the end of its wait is looked for.
 const RULES_MAX: usize = 8;
@@ -97,9 +97,11 @@ fn all_down(scene: &Scene<'_>, fault: &Hindrance<'_>) -> Option<Reason> {
     let mut nodes: Vec<NodeId> = for_good.map(|down| down.node).collect();
     nodes.retain(|node| !scene.is_client(*node));
     nodes.order();
-    let names = words::and_list(&words::names(&scene.trace.node_list, &nodes));
     let is_among = nodes.len() > 1 && nodes.iter().any(|node| fault.is_down(*node));
-    is_among.then(|| Reason::new(Kind::Fault, format!("{names} are down")))
+    let last = nodes.pop().filter(|_| is_among)?;
+    let values = vec![("others", Detail::Nodes(nodes))];
+    let what = Caption { template: "{others} and {node} are down", values };
+    Some(Reason::captioned(scene, Kind::Fault, last, what))
 }
 
 /// A reason, and the time from which it no longer holds.

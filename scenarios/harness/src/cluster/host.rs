@@ -1,7 +1,7 @@
 //! Runs a user's server as a node of the engine.
 
+use std::collections::VecDeque;
 use std::fmt;
-use std::sync::Arc;
 
 use protocols_kit::{
     ClientOptions, ClientTimes, Cx, EventOf, Out, Response, Role, Service, ServiceNode, servers,
@@ -12,22 +12,32 @@ use sim_engine::{
     RoleClass, Standing,
 };
 
+use super::calls::Call;
 use super::client::{AtMostOnce, addressee};
-use super::server::{Action, Context, Server};
+use super::server::{Action, Context, Crash, Server};
 use super::sessions::{Input, Sessions};
 use super::values::{Append, Disk, Fact, Timer, Wire, opaque};
 use crate::sweep::catch;
 
+/// The range of the time until a wake-up, in nanoseconds. Time passes even if a clock drifts.
+const WAKE_MIN: u64 = 1_000;
+const WAKE_MAX: u64 = u64::MAX / 4;
+/// The most wake-ups in a row that ask for the next one at a time that has passed.
+const OVERDUE_MAX: u32 = 1_000;
+
 pub(super) type HostNode<S> = ServiceNode<Host<S>>;
 
 /// The settings of the system.
-#[derive(Clone, Copy, Debug, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct Config {
     client_retry: Duration,
     client_give_up: Duration,
     #[serde(skip)]
     pub(super) mutant: Option<Mutant>,
+    /// The role of each server.
+    #[serde(skip)]
+    pub(super) roles: Vec<&'static str>,
 }
 
 impl Default for Config {
@@ -36,6 +46,7 @@ impl Default for Config {
             client_retry: Duration::millis(30),
             client_give_up: Duration::millis(300),
             mutant: None,
+            roles: Vec::new(),
         }
     }
 }
@@ -51,11 +62,16 @@ pub(super) struct Host<S: Server> {
     /// `None` before the first step, and after a panic.
     server: Option<S>,
     context: Context<S>,
-    /// The records for the first step. Later, the copy that the engine applies each write to.
+    /// The copy that the engine applies each write to. The context has the records.
     disk: Disk<S>,
-    /// The number of records so far, and that up to the last sync that was requested.
+    /// The number of changes so far, and that up to the last sync that was requested.
     written: usize,
     synced: usize,
+    /// The tokens of the syncs in the background, oldest first.
+    tokens: VecDeque<u64>,
+    /// The time for which the timer of the wake-up is set.
+    wake: Option<std::time::Duration>,
+    overdue_wakes: u32,
     term: Option<u64>,
     sessions: Sessions<S::Message>,
 }
@@ -82,32 +98,46 @@ impl<S: Server> Service for Host<S> {
     type Timer = Timer;
     type Durable = Disk<S>;
     type Command = Operation;
-    type Admin = Never;
+    type Admin = Call;
     type Fact = Fact;
     type Router = AtMostOnce;
 
     const HAS_CLIENT_TIMES: bool = true;
+
+    fn command_for(operation: &Operation) -> Option<Operation> {
+        Some(*operation)
+    }
 
     fn client(cx: &Cx<'_, Self>) -> ClientOptions {
         cx.node_spec().role.options(cx.config().client_times(), cx.node_list())
     }
 
     fn boot(cx: &Cx<'_, Self>, disk: &Disk<S>) -> Self {
+        let lost_power = cx.node_list().is_powered_off(cx.id());
+        let crash = if lost_power { Crash::Machine } else { Crash::Process };
         let context = Context {
             id: server_id(cx.id()),
             servers: servers(cx.node_list()).last().map_or(0, server_id),
+            nodes: cx.node_list().len(),
+            roles: cx.config().roles.clone(),
+            last_crash: (cx.incarnation() > 0).then_some(crash),
             now: std::time::Duration::ZERO,
+            wake: None,
+            records: disk.0.clone(),
             rng: Rng::new(0, RngPurpose::Choice, 0),
             mutant: cx.config().mutant,
             actions: Vec::new(),
         };
-        let written = disk.0.len();
+        let written = disk.changes();
         Self {
             server: None,
             context,
-            disk: disk.clone(),
+            disk: Disk::default(),
             written,
             synced: written,
+            tokens: VecDeque::new(),
+            wake: None,
+            overdue_wakes: 0,
             term: None,
             sessions: Sessions::new(cx.incarnation(), cx.monotonic()),
         }
@@ -124,6 +154,7 @@ impl<S: Server> Service for Host<S> {
                 self.context.rng = Rng::new(cx.choose(u64::MAX), RngPurpose::Choice, 0);
                 out.set_timer_between(Timer::Tick, Duration::ZERO, Duration::nanos(tick));
             }
+            Event::Timer(Timer::Wake) => self.wake = None,
             Event::Timer(_) => {
                 let early = Duration::nanos(tick - tick / 10);
                 out.set_timer_between(Timer::Tick, early, Duration::nanos(tick + tick / 10));
@@ -137,6 +168,7 @@ impl<S: Server> Service for Host<S> {
             self.deliver(event, now);
             self.server.as_ref().and_then(S::leads)
         });
+        self.set_wake_timer(out);
         self.release_actions(is_routine, now, out);
         match term {
             Ok(term) => self.set_term(term, out),
@@ -153,30 +185,43 @@ impl<S: Server> Service for Host<S> {
             Some(epoch) => {
                 Standing { role: "leader", class: RoleClass::Leader, leads: true, epoch }
             }
-            None => Standing { role: "member", class: RoleClass::Follower, leads: false, epoch: 0 },
+            None => {
+                let role = self.context.role();
+                Standing { role, class: RoleClass::Follower, leads: false, epoch: 0 }
+            }
         }
     }
 
     fn view(&self) -> NodeView {
-        NodeView::default()
+        self.server.as_ref().map(super::contents::view).unwrap_or_default()
     }
 }
 
 impl<S: Server> Host<S> {
+    pub(super) const fn running(&self) -> Option<&S> {
+        self.server.as_ref()
+    }
+
     /// The server, unless it waits for a sync: real code would not have reached this state yet.
     pub(super) fn settled(&self, disk: &Disk<S>) -> Option<&S> {
-        self.server.as_ref().filter(|_| disk.0.len() >= self.synced)
+        self.server.as_ref().filter(|_| disk.changes() >= self.synced)
     }
 
     fn deliver(&mut self, event: EventOf<Self>, now: Instant) {
         let cx = &mut self.context;
         let Some(server) = &mut self.server else {
-            let records = self.disk.0.drain(..).map(Arc::unwrap_or_clone);
-            self.server = Some(S::boot(cx, records.collect()));
+            let records = cx.records.iter().map(|record| (**record).clone()).collect();
+            self.server = Some(S::boot(cx, records));
             return;
         };
         match event {
+            Event::Timer(Timer::Wake) => wake_if_due(server, cx, &mut self.overdue_wakes),
             Event::Timer(_) => server.on_tick(cx),
+            Event::Admin(action) => server.on_action(cx, action),
+            Event::Synced(_) => {
+                let token = self.tokens.pop_front().expect("only `start_sync` asks for a ticket");
+                server.on_synced(cx, token);
+            }
             Event::Message { from, message: Wire::Peer { message, stamp, .. } } => match stamp {
                 Some(stamp) => self.sessions.receive(server_id(from), stamp, message, now),
                 None => server.on_message(cx, server_id(from), message),
@@ -196,6 +241,15 @@ impl<S: Server> Host<S> {
         }
     }
 
+    fn set_wake_timer(&mut self, out: &mut Out<Self>) {
+        let Some(time) = self.context.wake else { return };
+        if self.wake.replace(time) != Some(time) {
+            let nanos = time.saturating_sub(self.context.now).as_nanos();
+            let nanos = u64::try_from(nanos).unwrap_or(WAKE_MAX).clamp(WAKE_MIN, WAKE_MAX);
+            out.set_timer(Timer::Wake, Duration::nanos(nanos));
+        }
+    }
+
     /// Figures take what follows a tick and changes no disk for a heartbeat.
     fn release_actions(&mut self, follows_tick: bool, now: Instant, out: &mut Out<Self>) {
         let is_send = |action: &Action<_, _>| matches!(action, Action::Send { .. });
@@ -209,25 +263,38 @@ impl<S: Server> Host<S> {
                 }
                 Action::Write(record) => {
                     self.written += 1;
-                    let append = Append(Some(Arc::new(record)));
+                    let append = Append(Some(record), Vec::new());
                     // A power failure can tear only the last write, so that should be a record.
                     if actions.next_if(|next| matches!(next, Action::Sync)).is_some() {
                         self.synced = self.written;
                         out.persist(&mut self.disk, append);
+                    } else if let Some(Action::StartSync { token }) =
+                        actions.next_if(|next| matches!(next, Action::StartSync { .. }))
+                    {
+                        self.tokens.push_back(token);
+                        out.persist_in_background(&mut self.disk, append);
                     } else {
                         out.persist_lazily(&mut self.disk, append);
                     }
                 }
+                Action::Delete { positions } => {
+                    self.written += 1;
+                    out.persist_lazily(&mut self.disk, Append(None, positions));
+                }
+                Action::StartSync { token } => {
+                    self.tokens.push_back(token);
+                    out.persist_in_background(&mut self.disk, Append::SYNC);
+                }
                 Action::Sync if self.synced == self.written => {}
                 Action::Sync => {
                     self.synced = self.written;
-                    out.persist(&mut self.disk, Append(None));
+                    out.persist(&mut self.disk, Append::SYNC);
                 }
                 Action::Answer { request, answer } => {
                     let (client, seq) = addressee(request);
                     out.send(client, Wire::Response(Response { seq, answer }));
                 }
-                Action::Note(text) => out.emit(Fact::Note(text)),
+                Action::Note(text) => out.emit_now(Fact::Note(text)),
             }
         }
         self.disk.0.clear();
@@ -241,13 +308,28 @@ impl<S: Server> Host<S> {
     }
 }
 
+/// The timer can expire early, if the clock has begun to drift. It is then set again.
+fn wake_if_due<S: Server>(server: &mut S, cx: &mut Context<S>, overdue: &mut u32) {
+    let now = cx.now;
+    if cx.wake.take_if(|time| *time <= now).is_none() {
+        return;
+    }
+    server.on_wake(cx);
+    *overdue = if cx.wake.is_some_and(|time| time <= now) { *overdue + 1 } else { 0 };
+    assert!(
+        *overdue < OVERDUE_MAX,
+        "`Context::wake_at` got a time that has passed, in {OVERDUE_MAX} wake-ups in a row; \
+         it takes a time of `Context::now`, not a delay"
+    );
+}
+
 /// The servers are the first nodes.
-fn server_id(node: NodeId) -> u64 {
+pub(super) fn server_id(node: NodeId) -> u64 {
     u64::from(node.number()) + 1
 }
 
-fn node_id(server: u64) -> NodeId {
-    NodeId::new(u16::try_from(server - 1).expect("`Context::send` checks the id"))
+pub(super) fn node_id(server: u64) -> NodeId {
+    NodeId::new(u16::try_from(server - 1).expect("the id of a server is checked"))
 }
 
 /// Begins the place of a panic in a dependency with its crate, which is the same on each machine.

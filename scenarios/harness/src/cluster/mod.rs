@@ -2,25 +2,35 @@
 //!
 //! The test supplies clients, a network, disks and random faults. It checks that no server panics,
 //! that the history of the clients is linearizable, that they are served again after the faults,
-//! and the invariants that you add. `protocols/GUIDE.md` in the repository has an example.
+//! and the invariants that you add. The clients are optional, and can have operations of your own.
+//! `protocols/GUIDE.md` in the repository has examples.
 
+mod calls;
+mod checks;
 mod client;
+mod contents;
 mod host;
 mod invariants;
+mod model;
+mod orders;
 mod protocol;
 mod server;
 mod sessions;
+mod setup;
 #[cfg(test)]
 mod tests;
 mod values;
+mod world;
 
-pub use server::{Context, Request, Server};
+pub use calls::{Call, Draw};
+pub use server::{Context, Crash, Request, Server};
 pub use sim_engine::{Key, Operation, Reply};
+pub use world::World;
 
 pub use crate::test::TestError;
 
 use std::fmt;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
@@ -29,14 +39,15 @@ use crate::document::Problem;
 use crate::failure::failure_files;
 use crate::run::{Registry, without};
 use crate::test::{Test, running_test};
-use invariants::{Closure, SUPPLIED};
-use protocol::Setup;
+use calls::CallKind;
+use checks::{Closure, When};
+use model::Model;
+use setup::{Setup, check_name};
 
 /// A test of several servers of one type, under random faults.
 #[must_use = "a test does nothing until `run` is called"]
 pub struct Cluster<S> {
-    servers: u16,
-    closures: Vec<Closure<S>>,
+    setup: Setup<S>,
     seeds: Range<u64>,
     sets: Vec<String>,
     mutant: Option<&'static str>,
@@ -45,21 +56,70 @@ pub struct Cluster<S> {
 
 impl<S> fmt::Debug for Cluster<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Cluster").field("servers", &self.servers).finish_non_exhaustive()
+        f.debug_struct("Cluster").field("servers", &self.setup.servers).finish_non_exhaustive()
     }
 }
 
 impl<S: Server> Cluster<S> {
-    /// A test of this number of servers, with the seeds `0..100`.
+    /// A test of this number of servers, with three clients and the seeds `0..100`.
     pub const fn new(servers: u16) -> Self {
         Self {
-            servers,
-            closures: Vec::new(),
+            setup: Setup::new(servers),
             seeds: 0..100,
             sets: Vec::new(),
             mutant: None,
             out: None,
         }
+    }
+
+    /// Sets the number of clients, which can be 0.
+    pub fn clients(mut self, clients: u16) -> Self {
+        self.setup.clients = clients;
+        self
+    }
+
+    /// Gives the servers with these ids a [role](Context::role). That of the others is `member`.
+    pub fn role(mut self, name: &'static str, ids: RangeInclusive<u64>) -> Self {
+        self.setup.roles.push((name, ids));
+        self
+    }
+
+    /// Adds an operation of your own. The clients then invoke only those, all equally often, and
+    /// a server gets them from [`Request::call`]. Only a [model](Self::model) checks their replies.
+    ///
+    /// `arguments` returns words with spaces between them, or none: `Draw::unique`, `|_| ""`. With
+    /// the name they can have 46 bytes.
+    pub fn operation<A: fmt::Display>(
+        mut self,
+        name: &'static str,
+        arguments: impl Fn(&mut Draw) -> A + Send + Sync + 'static,
+    ) -> Self {
+        self.setup.operations.push(CallKind::new("Cluster::operation", name, arguments));
+        self
+    }
+
+    /// Checks that the history of your [operations](Self::operation) is linearizable. `apply`
+    /// executes one on a single copy of the state. It returns the reply, or `None` where a server
+    /// [refuses](Context::refuse). A reply counts even if the network loses it.
+    pub fn model<M: Clone + Ord + Send + Sync + 'static>(
+        mut self,
+        initial: M,
+        apply: impl Fn(&mut M, Call) -> Option<Reply> + Send + Sync + 'static,
+    ) -> Self {
+        self.setup.model = Some(Model::new(initial, apply));
+        self
+    }
+
+    /// Adds an action of an operator, with arguments as for an [operation](Self::operation).
+    /// Actions are drawn in the same period and as often as faults, and are minimized and replayed
+    /// like them. Each server that is up gets them in [`Server::on_action`].
+    pub fn action<A: fmt::Display>(
+        mut self,
+        name: &'static str,
+        arguments: impl Fn(&mut Draw) -> A + Send + Sync + 'static,
+    ) -> Self {
+        self.setup.actions.push(CallKind::new("Cluster::action", name, arguments));
+        self
     }
 
     /// Adds an invariant with a name in kebab-case. `check` asserts it after each step.
@@ -70,9 +130,51 @@ impl<S: Server> Cluster<S> {
     pub fn invariant(
         mut self,
         name: &'static str,
-        check: impl FnMut(&[&S]) + Clone + Send + Sync + 'static,
+        mut check: impl FnMut(&[&S]) + Clone + Send + Sync + 'static,
     ) -> Self {
-        self.closures.push(Closure::new(name, check));
+        let of_servers = move |world: &World<'_, S>| {
+            if world.stepped().is_some() {
+                let servers: Vec<&S> = world.up().map(|(_, server)| server).collect();
+                check(&servers);
+            }
+        };
+        let closure = Closure::new("Cluster::invariant", name, When::AfterEachStep, of_servers);
+        self.setup.closures.push(closure);
+        self
+    }
+
+    /// Like [`invariant`](Self::invariant), with ids, the time and disks, and also after a crash.
+    pub fn after_each_step(
+        mut self,
+        name: &'static str,
+        check: impl FnMut(&World<'_, S>) + Clone + Send + Sync + 'static,
+    ) -> Self {
+        let closure = Closure::new("Cluster::after_each_step", name, When::AfterEachStep, check);
+        self.setup.closures.push(closure);
+        self
+    }
+
+    /// Adds a liveness property. `check` asserts it once, `chaos.within` after the faults and the
+    /// actions have ended; that is 1.8 s unless it is [set](Self::set). The test fails if it is
+    /// due in no run.
+    pub fn after_faults(
+        mut self,
+        name: &'static str,
+        check: impl FnMut(&World<'_, S>) + Clone + Send + Sync + 'static,
+    ) -> Self {
+        let closure = Closure::new("Cluster::after_faults", name, When::AfterFaults, check);
+        self.setup.closures.push(closure);
+        self
+    }
+
+    /// Adds an invariant that `check` asserts at the end of each run. A minimized run can end
+    /// during a fault, so progress belongs in [`after_faults`](Self::after_faults).
+    pub fn at_end(
+        mut self,
+        name: &'static str,
+        check: impl FnMut(&World<'_, S>) + Clone + Send + Sync + 'static,
+    ) -> Self {
+        self.setup.closures.push(Closure::new("Cluster::at_end", name, When::AtEnd, check));
         self
     }
 
@@ -109,10 +211,10 @@ impl<S: Server> Cluster<S> {
     }
 
     /// Tries every placement of up to this number of faults in a short run without random ones;
-    /// see [`Test::explore`]. It lasts 600 ms unless `duration` is [set](Self::set), and does not
-    /// check that clients are served again.
+    /// see [`Test::explore`]. It lasts 600 ms unless `duration` is [set](Self::set). It has no
+    /// actions, and checks nothing that is due after the faults.
     pub fn explore(&self, faults: u8) -> Result<(), TestError> {
-        let mut scenario = without(&self.scenario(), &["chaos"]);
+        let mut scenario = without(&self.scenario(), &["chaos", "expect"]);
         scenario["duration"] = json!("600ms");
         self.test(&scenario)?.explore(faults)
     }
@@ -143,42 +245,35 @@ impl<S: Server> Cluster<S> {
     }
 
     fn registry(&self, mutants: &[&'static str]) -> Result<Registry, Problem> {
-        let mut names: Vec<&str> = SUPPLIED.iter().map(|info| info.name).collect();
-        for name in self.closures.iter().map(|closure| closure.name) {
-            if names.contains(&name) {
-                return Err(Problem::new(format!("two invariants are called `{name}`")));
-            }
-            names.push(name);
-        }
-        // These names become part of the names of files.
-        if let Some(name) = names.iter().chain(mutants).find(|name| kebab(name) != **name) {
-            let hint = "write it in kebab-case, such as `one-leader`".to_owned();
-            return Err(Problem::new(format!("invalid name `{name}`")).hint(hint));
-        }
-        let setup = Setup { servers: self.servers, closures: self.closures.clone() };
-        Ok(protocol::registry(setup, mutants))
+        self.setup.check()?;
+        mutants.iter().try_for_each(|name| check_name("Cluster::mutant", name))?;
+        Ok(protocol::registry(self.setup.clone(), mutants))
     }
 
     fn scenario(&self) -> Value {
         let test = running_test().unwrap_or_default();
         let between = |min: &str, max: &str| json!({"uniform": {"min": min, "max": max}});
         let server = std::any::type_name::<S>().split('<').next().unwrap_or_default();
-        json!({
+        let Setup { servers, clients, .. } = self.setup;
+        let mut nodes = vec![json!({"count": servers, "prefix": "n", "role": {"server": {}}})];
+        let mut workload = Vec::new();
+        if clients > 0 {
+            nodes.push(json!({"count": clients, "prefix": "c", "role": {"client": {}}}));
+            workload.push(json!({
+                "clients": "client", "every": between("50ms", "150ms"),
+                "keys": ["x", "y"], "mix": {"read": 1, "write": 1},
+            }));
+        }
+        let mut scenario = json!({
             "format": 2, "name": kebab(&test), "family": "test",
             "title": format!("A cluster of {}", server.rsplit("::").next().unwrap_or(server)),
             "lesson": "No invariant may be violated.",
             "systems": [{"name": protocol::NAME, "protocol": protocol::NAME}],
-            "nodes": [
-                {"count": self.servers, "prefix": "n", "role": {"server": {}}},
-                {"count": 3, "prefix": "c", "role": {"client": {}}},
-            ],
+            "nodes": nodes,
             "network": {"delay": between("1ms", "10ms")},
             "disk": {"sync": between("1ms", "5ms")},
             "duration": "6s",
-            "workload": [{
-                "clients": "client", "every": between("50ms", "150ms"),
-                "keys": ["x", "y"], "mix": {"read": 1, "write": 1},
-            }],
+            "workload": workload,
             "chaos": {
                 "from": "200ms",
                 "kinds": [
@@ -187,10 +282,14 @@ impl<S: Server> Cluster<S> {
                 ],
                 "every": {"min": "20ms", "max": "300ms"},
                 "lasts": {"min": "10ms", "max": "600ms"},
-                "down_max": self.servers,
+                "down_max": servers,
                 "within": "1800ms",
             },
-        })
+        });
+        if let Some(expectation) = self.setup.expectation() {
+            scenario["expect"] = expectation;
+        }
+        scenario
     }
 }
 

@@ -3,14 +3,15 @@
 use std::marker::PhantomData;
 use std::sync::Arc;
 
-use protocols_kit::{REFUSALS, bug, safety};
+use protocols_kit::{REFUSALS, bug};
 use sim_engine::{
     Invariant, InvariantInfo, Lexicon, Mutant, MutantInfo, Protocol, Simulation, Spec,
 };
 
 use super::host::{Config, HostNode};
-use super::invariants::{Closure, SUPPLIED, supplied};
+use super::invariants::{NO_PANIC, NoPanic};
 use super::server::Server;
+use super::setup::{MEMBER, Setup};
 use super::values::{FACTS, MESSAGES, TIMERS};
 use crate::document::{Complaint, Path};
 use crate::run::{Built, Draft, Engine, Entry, Registry, build_with};
@@ -24,16 +25,16 @@ impl<S: Server> Protocol for Hosted<S> {
     const NAME: &'static str = NAME;
     const ABOUT: &'static str = "the servers of a test";
     const LEXICON: Lexicon = Lexicon { epoch: "term", epoch_sign: "T", cells: "Log" };
-    const INVARIANTS: &'static [InvariantInfo] = SUPPLIED;
+    const INVARIANTS: &'static [InvariantInfo] = &[NO_PANIC];
     const REFUSALS: &'static [&'static str] = REFUSALS;
     const MUTANTS: &'static [MutantInfo] = &[];
     const FACTS: &'static [&'static str] = FACTS;
     const MESSAGES: &'static [&'static str] = MESSAGES;
     const TIMERS: &'static [&'static str] = TIMERS;
-    const ROLES: &'static [&'static str] = &["leader", "member", "client"];
+    const ROLES: &'static [&'static str] = &["leader", MEMBER, "client"];
 
     fn invariants() -> Vec<Box<dyn Invariant<HostNode<S>>>> {
-        supplied()
+        vec![Box::<NoPanic>::default()]
     }
 
     fn check(config: &Config) -> Result<(), String> {
@@ -48,25 +49,20 @@ impl<S: Server> Protocol for Hosted<S> {
     }
 }
 
-/// What a test adds to the protocol at run time.
-pub(super) struct Setup<S> {
-    pub(super) servers: u16,
-    pub(super) closures: Vec<Closure<S>>,
-}
-
 /// The registry with the one protocol of a test.
 pub(super) fn registry<S: Server>(setup: Setup<S>, mutants: &[&'static str]) -> Registry {
-    let own = setup.closures.iter().map(|closure| safety(closure.name, closure.name, closure.name));
-    let invariants: Vec<InvariantInfo> = SUPPLIED.iter().copied().chain(own).collect();
+    let own_roles = setup.roles.iter().map(|(name, _)| *name);
+    let roles: Vec<&str> = <Hosted<S>>::ROLES.iter().copied().chain(own_roles).collect();
     let mutants = mutants.iter().map(|name| bug(Mutant(name), name, &[]));
     // The tables of a protocol are constants. These few bytes stay until the tests end.
     let entry = Entry {
-        invariants: invariants.leak(),
+        invariants: setup.infos().leak(),
+        roles: roles.leak(),
         mutants: mutants.collect::<Vec<_>>().leak(),
         build: build::<S>,
         ..Entry::of::<Hosted<S>>()
     };
-    Registry::of(&[entry], &[]).with_setup(Arc::new(setup))
+    Registry::of(&[entry], &[]).with_own_draws(Arc::new(setup.calls())).with_setup(Arc::new(setup))
 }
 
 fn build<S: Server>(draft: &Draft<'_>) -> Result<Built, Complaint> {
@@ -81,20 +77,21 @@ fn build<S: Server>(draft: &Draft<'_>) -> Result<Built, Complaint> {
         let what = format!("the nodes must be the {servers} servers of the test, and then clients");
         return Err(Complaint::new(&Path::root().key("nodes"), what));
     }
-    let closures = setup.closures.clone();
-    let execute = move |spec, reseed| Simulation::execute(completed(spec, &closures), reseed);
-    let closures = setup.closures.clone();
-    let branch = move |spec| Simulation::branch(completed(spec, &closures));
+    let copy = setup.clone();
+    let execute = move |spec, reseed| super::contents::execute(completed(spec, &copy), reseed);
+    let copy = setup.clone();
+    let branch = move |spec| Simulation::branch(completed(spec, &copy));
     let engine = Engine { execute: Box::new(execute), branch: Some(Box::new(branch)) };
     build_with::<Hosted<S>>(draft, engine, |_, _| {})
 }
 
-fn completed<S: Server>(mut spec: Spec<HostNode<S>>, closures: &[Closure<S>]) -> Spec<HostNode<S>> {
+fn completed<S: Server>(mut spec: Spec<HostNode<S>>, setup: &Setup<S>) -> Spec<HostNode<S>> {
     spec.config.mutant = spec.mutant;
+    spec.config.roles = setup.roles_of_servers();
     // The order is that of the entry. An observer stays last, and a run without checks has none.
-    if spec.invariants.len() >= SUPPLIED.len() {
-        let end = SUPPLIED.len();
-        spec.invariants.splice(end..end, closures.iter().map(Closure::invariant));
+    let end = <Hosted<S>>::INVARIANTS.len();
+    if spec.invariants.len() >= end {
+        spec.invariants.splice(end..end, setup.further_invariants());
     }
     spec
 }

@@ -1,5 +1,8 @@
 //! What a test of real code reports.
 
+mod operations;
+mod without_clients;
+
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::*;
@@ -44,10 +47,42 @@ impl Server for Register {
     }
 }
 
-fn cluster() -> Cluster<Register> {
+/// The folder for the failures of the running test.
+fn folder() -> PathBuf {
     let name =
         format!("partitura-{}-{}", kebab(&running_test().unwrap_or_default()), std::process::id());
-    Cluster::new(2).seeds(0..12).out(std::env::temp_dir().join(name))
+    std::env::temp_dir().join(name)
+}
+
+fn cluster() -> Cluster<Register> {
+    Cluster::new(2).seeds(0..12).out(folder())
+}
+
+/// A test that has failed. Its files are removed with it.
+struct Failed {
+    text: String,
+    file: PathBuf,
+}
+
+impl Failed {
+    fn of<S: Server>(cluster: &Cluster<S>) -> Self {
+        let error = cluster.run().unwrap_err();
+        let TestError::Failed { failures, .. } = &error else { panic!("{error}") };
+        let [file, ..] = failures.as_slice() else { panic!("{error}") };
+        Self { text: error.to_string(), file: file.clone() }
+    }
+
+    /// The number of the `steps` or `operations` that minimizing has left.
+    fn count(&self, list: &str) -> usize {
+        let failure: Value = serde_json::from_slice(&std::fs::read(&self.file).unwrap()).unwrap();
+        failure["run"][list].as_array().unwrap().len()
+    }
+}
+
+impl Drop for Failed {
+    fn drop(&mut self) {
+        std::fs::remove_dir_all(folder()).unwrap();
+    }
 }
 
 /// The text of a test that fails. Its files are checked and removed.

@@ -1,7 +1,7 @@
 //! The messages, records, timers and facts of the engine that carry those of a user.
 //!
 //! The engine compares and hashes its values, and a user's types need not allow that. They are left
-//! out: the digest of a run covers the time and the route of each message, and all replies.
+//! out, except in a double run: a digest covers the time and route of each message, and replies.
 
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use protocols_kit::{ClientTimers, Response};
 use sim_engine::{Caption, Detail, Durable, Never, NodeId, Payload, Rng, TimerSlot};
 
+use super::contents;
 use super::server::{Request, Server};
 use super::sessions::Stamp;
 
@@ -19,7 +20,7 @@ const LABEL_MAX: usize = 20;
 /// The size of every message and record, for limits of bandwidth.
 const BYTES: u32 = 100;
 
-/// Implements `Eq` and `Hash` without regard to the content.
+/// Implements `Eq` without regard to the content, and `Hash` by `Debug` if contents are compared.
 macro_rules! opaque {
     ($($type:ident),*) => {$(
         impl<S: Server> PartialEq for $type<S> {
@@ -31,7 +32,9 @@ macro_rules! opaque {
         impl<S: Server> Eq for $type<S> {}
 
         impl<S: Server> std::hash::Hash for $type<S> {
-            fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
+            fn hash<H: std::hash::Hasher>(&self, hasher: &mut H) {
+                super::contents::hash(self, hasher);
+            }
         }
     )*};
 }
@@ -71,7 +74,7 @@ impl<S: Server> Clone for Wire<S> {
 impl<S: Server> Debug for Wire<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Peer { message, .. } => message.fmt(f),
+            Self::Peer { message, .. } => contents::write_fields(message, f),
             Self::Request(request, _) => request.fmt(f),
             Self::Response(response) => response.fmt(f),
         }
@@ -81,7 +84,10 @@ impl<S: Server> Debug for Wire<S> {
 impl<S: Server> fmt::Display for Wire<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Peer { message, .. } => f.write_str(&shortened(&S::label(message))),
+            Self::Peer { message, .. } if contents::are_whole() => write!(f, "{message:?}"),
+            Self::Peer { message, .. } => {
+                f.write_str(&shortened(contents::without_wrappers(&S::label(message), LABEL_MAX)))
+            }
             Self::Request(request, _) => write!(f, "{}", request.operation),
             Self::Response(response) => write!(f, "{response}"),
         }
@@ -120,11 +126,20 @@ impl<S: Server> Payload for Wire<S> {
 }
 
 /// A write to the disk; `None` for a sync alone, and if a power failure has left nothing of it.
-pub(super) struct Append<S: Server>(pub(super) Option<Arc<S::Record>>);
+/// A deletion has no record either, but the ascending positions of those that it removes.
+pub(super) struct Append<S: Server>(pub(super) Option<Arc<S::Record>>, pub(super) Vec<usize>);
+
+impl<S: Server> Append<S> {
+    pub(super) const SYNC: Self = Self(None, Vec::new());
+
+    const fn is_deletion(&self) -> bool {
+        !self.1.is_empty()
+    }
+}
 
 impl<S: Server> Clone for Append<S> {
     fn clone(&self) -> Self {
-        Self(self.0.clone())
+        Self(self.0.clone(), self.1.clone())
     }
 }
 
@@ -132,6 +147,7 @@ impl<S: Server> Debug for Append<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
             Some(record) => record.fmt(f),
+            None if self.is_deletion() => write!(f, "delete {:?}", self.1),
             None => f.write_str("sync"),
         }
     }
@@ -139,22 +155,31 @@ impl<S: Server> Debug for Append<S> {
 
 impl<S: Server> fmt::Display for Append<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&shortened(&format!("{self:?}")))
+        match self.0.as_deref().filter(|_| !contents::are_whole()) {
+            Some(record) => f.write_str(&contents::shown(S::record_label(record))),
+            None => write!(f, "{self:?}"),
+        }
     }
 }
 
-/// The records on a disk.
-pub(super) struct Disk<S: Server>(pub(super) Vec<Arc<S::Record>>);
+/// The records on a disk, and the number of the writes and deletions that have led to them.
+pub(super) struct Disk<S: Server>(pub(super) Vec<Arc<S::Record>>, usize);
+
+impl<S: Server> Disk<S> {
+    pub(super) const fn changes(&self) -> usize {
+        self.1
+    }
+}
 
 impl<S: Server> Clone for Disk<S> {
     fn clone(&self) -> Self {
-        Self(self.0.clone())
+        Self(self.0.clone(), self.1)
     }
 }
 
 impl<S: Server> Default for Disk<S> {
     fn default() -> Self {
-        Self(Vec::new())
+        Self(Vec::new(), 0)
     }
 }
 
@@ -181,7 +206,13 @@ impl<S: Server> Durable for Disk<S> {
     type Initial = Never;
 
     fn apply(&mut self, append: &Append<S>) {
-        self.0.extend(append.0.clone());
+        if let Some(record) = &append.0 {
+            self.0.push(Arc::clone(record));
+            self.1 += 1;
+        } else if append.is_deletion() {
+            remove_positions(&mut self.0, &append.1);
+            self.1 += 1;
+        }
     }
 
     fn bytes(_: &Append<S>) -> u32 {
@@ -190,7 +221,7 @@ impl<S: Server> Durable for Disk<S> {
 
     fn tear(append: &Append<S>, rng: &mut Rng) -> Option<Append<S>> {
         let rest = append.0.as_deref().and_then(|record| S::torn(record, rng.bits()));
-        Some(Append(rest.map(Arc::new)))
+        Some(Append(rest.map(Arc::new), Vec::new()))
     }
 
     fn initial(never: &Never, _: &dyn Fn(&str) -> Option<NodeId>) -> Result<Self, String> {
@@ -198,14 +229,25 @@ impl<S: Server> Durable for Disk<S> {
     }
 }
 
+/// `positions` are in ascending order.
+pub(super) fn remove_positions<T>(records: &mut Vec<T>, positions: &[usize]) {
+    let mut position = 0;
+    records.retain(|_| {
+        let is_kept = positions.binary_search(&position).is_err();
+        position += 1;
+        is_kept
+    });
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Timer {
     Tick,
     Retry,
     GiveUp,
+    Wake,
 }
 
-pub(super) const TIMERS: &[&str] = &["tick", "retry", "give-up"];
+pub(super) const TIMERS: &[&str] = &["tick", "retry", "give-up", "wake"];
 
 impl Timer {
     const fn number(self) -> u16 {
@@ -213,12 +255,13 @@ impl Timer {
             Self::Tick => 0,
             Self::Retry => 1,
             Self::GiveUp => 2,
+            Self::Wake => 3,
         }
     }
 }
 
 impl sim_engine::Timer for Timer {
-    const PLAIN: u16 = 3;
+    const PLAIN: u16 = 4;
 
     fn slot(self) -> TimerSlot {
         TimerSlot::Plain(self.number())
@@ -229,7 +272,9 @@ impl sim_engine::Timer for Timer {
     }
 
     fn named(name: &str) -> Option<Self> {
-        [Self::Tick, Self::Retry, Self::GiveUp].into_iter().find(|timer| timer.name() == name)
+        [Self::Tick, Self::Retry, Self::GiveUp, Self::Wake]
+            .into_iter()
+            .find(|timer| timer.name() == name)
     }
 }
 

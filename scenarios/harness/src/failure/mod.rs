@@ -5,6 +5,7 @@ mod allowed;
 mod fewer_nodes;
 mod mutants;
 mod nearby;
+mod of_test;
 mod origin;
 mod pinned;
 mod recheck;
@@ -17,6 +18,7 @@ mod why;
 mod without_chance;
 
 pub use mutants::{Stage, Verdict, hunt, stages};
+pub(crate) use of_test::{CARGO_TEST, REPLAY, replay_command};
 pub use origin::Followed;
 pub use recheck::{Finding, Recheck, recheck};
 pub use regression::{Regression, accept_command, changed_command, failure_files, in_file, replay};
@@ -259,14 +261,17 @@ impl Failure {
     }
 
     /// A violation of its own invariant, or else one of another that the run does not allow.
-    pub(crate) fn any_violation(&self) -> Result<Option<(&'static str, ViolationRecord)>, Problem> {
-        let ready = self.ready()?;
-        let results = ready.outcome().invariants.into_iter();
+    pub(crate) fn any_violation(
+        &self,
+        ready: &Ready,
+        outcome: Outcome,
+    ) -> Option<(&'static str, ViolationRecord)> {
+        let results = outcome.invariants.into_iter();
         let violated = results.filter_map(|result| Some((result.name, result.violation?)));
         let counts = |(name, violation): &(&str, ViolationRecord)| {
             *name == self.invariant || !ready.prepared.expectation.allows(name, violation)
         };
-        Ok(violated.filter(counts).min_by_key(|(name, _)| *name != self.invariant))
+        violated.filter(counts).min_by_key(|(name, _)| *name != self.invariant)
     }
 
     /// The failure itself if its run still violates the invariant, or else a nearby one that does.

@@ -56,7 +56,9 @@ pub fn replay(
     scenarios: &[Scenario],
     workers: &Workers,
 ) -> Result<Regression, Problem> {
-    let Followed { failure, sets, sentence } = Failure::load(registry, file)?.followed(scenarios);
+    let stored = Failure::load(registry, file)?;
+    stored.check_has_servers(file)?;
+    let Followed { failure, sets, sentence } = stored.followed(scenarios);
     let ready = failure.ready().map_err(|problem| in_file(problem, file))?;
     let recheck = recheck(&failure, &ready, &ready.outcome(), workers)?;
     let mut sentences = recheck.sentences();

@@ -12,6 +12,7 @@ mod judge;
 mod lesson;
 mod names;
 mod outline;
+mod own;
 mod prepared;
 mod protocol;
 mod randomize;
@@ -32,6 +33,7 @@ pub use judge::{Expectation, judge};
 #[doc(hidden)]
 pub use judge::{LAG_MS, UNSERVED_CHECKS};
 pub use outline::abridged;
+pub(crate) use own::{DrawnCommand, OwnDraws};
 pub(crate) use prepared::run_with_deviations;
 pub use prepared::{Prepared, Run, prepare, run};
 pub(crate) use protocol::Fork;

@@ -93,6 +93,7 @@ pub fn prepare(
             system: index,
             entry,
             setup: scenario.registry.setup.as_deref(),
+            own_draws: scenario.registry.own_draws.clone(),
             mutant: mutant.map(|(mutant, _)| mutant),
             node_specs,
             topology: topology.as_ref(),

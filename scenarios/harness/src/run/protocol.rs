@@ -13,6 +13,7 @@ use sim_engine::{
 
 use super::incident::Observer;
 use super::judge::Line;
+use super::own::OwnDraws;
 use crate::check::nodes::NodeFile;
 use crate::document::Complaint;
 use crate::file::{OperationAtFile, ScenarioFile, StepFile};
@@ -176,7 +177,7 @@ pub struct Timetable {
 /// The steps and operations drawn for one seed, in the form of a file.
 #[derive(Clone, Debug)]
 pub struct Drawn {
-    /// The faults of `chaos` in the order of time; they follow the steps of the file.
+    /// The faults of `chaos` in the order of time, then commands; they follow those of the file.
     pub steps: Vec<StepFile>,
     /// The operations of the file, then those of `workload` in the order of time.
     pub(crate) operations: Vec<OperationAtFile>,
@@ -235,6 +236,7 @@ pub struct Draft<'s> {
     pub(crate) entry: &'s Entry,
     /// What the entry needs beside its constants; see `Registry::with_setup`.
     pub(crate) setup: Option<&'s (dyn Any + Send + Sync)>,
+    pub(crate) own_draws: Option<Arc<dyn OwnDraws>>,
     pub(crate) mutant: Option<Mutant>,
     pub(crate) node_specs: Vec<NodeFile<'s>>,
     pub(crate) topology: Option<&'s Topology>,

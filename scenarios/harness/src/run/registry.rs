@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use sim_engine::Protocol;
 
+use super::own::OwnDraws;
 use super::protocol::Entry;
 
 /// The protocols that scenarios can name. A scenario keeps the registry that loaded it.
@@ -13,6 +14,7 @@ pub struct Registry {
     protocols: Arc<[Entry]>,
     catalog: &'static [CatalogEntry],
     pub(super) setup: Option<Arc<dyn Any + Send + Sync>>,
+    pub(super) own_draws: Option<Arc<dyn OwnDraws>>,
 }
 
 /// A scenario of the catalog.
@@ -35,7 +37,7 @@ impl Registry {
     /// A registry of these protocols, which also loads the scenarios of `catalog` by name.
     #[doc(hidden)]
     pub fn of(protocols: &[Entry], catalog: &'static [CatalogEntry]) -> Self {
-        Self { protocols: protocols.into(), catalog, setup: None }
+        Self { protocols: protocols.into(), catalog, setup: None, own_draws: None }
     }
 
     /// The registry with one more protocol.
@@ -53,6 +55,11 @@ impl Registry {
     /// The registry with a value for the `build` of its entries, such as the closures of a test.
     pub(crate) fn with_setup(self, setup: Arc<dyn Any + Send + Sync>) -> Self {
         Self { setup: Some(setup), ..self }
+    }
+
+    /// The registry whose scenarios also get these random operations and commands.
+    pub(crate) fn with_own_draws(self, draws: Arc<dyn OwnDraws>) -> Self {
+        Self { own_draws: Some(draws), ..self }
     }
 
     /// All protocols, in the order in which they were added.

@@ -9,6 +9,7 @@ use sim_engine::{
 
 use super::incident::{Observer, Spelling};
 use super::names::Names;
+use super::own::DrawnCommand;
 use super::protocol::{
     Built, Delays, Draft, Drawn, Extent, Facts, Fork, Runner, Timetable, Variation,
 };
@@ -81,7 +82,7 @@ pub fn build_with<P: Protocol + 'static>(
         late: late.map(|(id, _)| id).collect(),
         steps,
         spellings,
-        workloads: Workloads::new(file, &names)?,
+        workloads: Workloads::new(file, &names)?.with_own(draft.own_draws.clone()),
         chaos: plan_chaos(file, &names)?,
         link: Link {
             delay: file.network.delay,
@@ -248,8 +249,9 @@ impl<P: Protocol> Runner for Typed<P> {
             client: name(planned.client),
             operation: planned.operation,
         };
+        let commands = self.commands(seed).map(DrawnCommand::into_file);
         Drawn {
-            steps: steps.iter().filter_map(step).collect(),
+            steps: steps.iter().filter_map(step).chain(commands).collect(),
             operations: self.workloads.draw(seed).into_iter().map(operation).collect(),
         }
     }
@@ -275,7 +277,12 @@ impl<P: Protocol> Typed<P> {
     fn scheduled(&self, seed: u64) -> Spec<P::Node> {
         let mut steps = self.steps.clone();
         steps.extend(self.chaos(seed));
+        steps.extend(self.commands(seed).map(DrawnCommand::into_step));
         Spec { steps, operations: self.workloads.draw(seed), ..self.spec(seed, self.until) }
+    }
+
+    fn commands(&self, seed: u64) -> impl Iterator<Item = DrawnCommand> {
+        self.workloads.commands(seed, self.chaos.as_ref()).into_iter()
     }
 
     /// The random faults of one seed.

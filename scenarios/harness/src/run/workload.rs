@@ -1,11 +1,15 @@
 //! Client operations, drawn from the seed as a list before the run.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use sim_engine::{Delay, Instant, Key, NodeId, Operation, PlannedOperation, Rng, RngPurpose};
+use sim_engine::{
+    Chaos, Delay, Instant, Key, NodeId, Operation, PlannedOperation, Rng, RngPurpose,
+};
 
 use super::custom;
 use super::names::Names;
+use super::own::{DrawnCommand, OwnDraws};
 use crate::document::{Complaint, Path};
 use crate::file::{
     ActionFile, DELETE, OPERATIONS_MAX, OperationAtFile, READ_BACK, ScenarioFile, WorkloadFile,
@@ -24,6 +28,7 @@ pub(crate) struct Workloads {
     /// Values written by steps and listed operations. Drawn operations write other ones, so that
     /// each value is written once.
     taken: BTreeSet<i64>,
+    own: Option<Arc<dyn OwnDraws>>,
 }
 
 #[derive(Clone, Debug)]
@@ -137,7 +142,19 @@ impl Workloads {
         let steps = file.steps.iter().flat_map(|step| written(&step.action));
         let taken = steps.chain(listed.iter().flat_map(|planned| values_of(&planned.operation)));
         let taken = taken.collect();
-        Ok(Self { loads, listed, taken })
+        Ok(Self { loads, listed, taken, own: None })
+    }
+
+    pub(super) fn with_own(self, own: Option<Arc<dyn OwnDraws>>) -> Self {
+        Self { own, ..self }
+    }
+
+    /// The random commands of one seed. A run without random faults has none.
+    pub(super) fn commands(&self, seed: u64, chaos: Option<&Chaos>) -> Vec<DrawnCommand> {
+        match (&self.own, chaos) {
+            (Some(own), Some(chaos)) => own.commands(seed, chaos),
+            _ => Vec::new(),
+        }
     }
 
     /// The operations of one seed: listed ones, then random ones in the order of time.
@@ -155,6 +172,9 @@ impl Workloads {
         drafts.sort_by_key(|draft| draft.at);
         let mut planned = self.listed.clone();
         planned.extend(self.with_values(&drafts, seed));
+        if let Some(own) = &self.own {
+            own.replace_operations(seed, &mut planned[self.listed.len()..]);
+        }
         planned
     }
 

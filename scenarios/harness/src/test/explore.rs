@@ -60,6 +60,9 @@ impl Test {
 
     fn serves_without_faults(&self, system: &str, seed: u64) -> Result<bool, Problem> {
         let prepared = prepare(&self.scenario, system, self.mutant.as_deref())?;
+        if !prepared.has_clients {
+            return Ok(true);
+        }
         let operations = run(&prepared, seed, Recording::Nothing).outcome.history.operations;
         let mut ends = operations.iter().filter_map(|record| record.ended.as_ref());
         Ok(ends.any(|ended| matches!(ended.ending, Ending::Ok(_))))

@@ -2,6 +2,9 @@
 
 mod explore;
 mod files;
+pub(crate) mod inspection;
+mod listing;
+mod minimize;
 mod regressions;
 mod repeatable;
 mod saved;
@@ -15,19 +18,26 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::Once;
 
-use reports::sweep::{SweepSummary, Violated};
+use reports::sweep::SweepSummary;
 
 use crate::check::Scenario;
 use crate::document::Problem;
-use crate::failure::{Failure, shrink};
+use crate::failure::CARGO_TEST;
 use crate::output::command;
 use crate::run::prepare;
-use crate::sweep::{Extent, Kept, Sweep, Workers, guarded, panics_are_results};
-use saved::Saved;
+use crate::sweep::{
+    Extent, FailingSeed, Kept, Reason, Sweep, Workers, guarded, panics_are_results,
+};
+use inspection::Depth;
+use minimize::Minimizer;
 use verdict::Results;
 
 /// The number of seeds that run twice, if the servers are real code.
 const REPEATED_SEEDS: usize = 10;
+/// Contents can take longer to format than a run takes. They are compared in one of so many seeds
+/// of a test, but in at least that many, and in the first seed of each violation.
+const SEEDS_PER_COMPARED: u64 = 100;
+const COMPARED_MIN: u64 = 2;
 
 /// Runs all systems of a scenario with many seeds, on all cores, and compares them with its
 /// expectation, as `partitura sweep` does.
@@ -80,9 +90,12 @@ impl Test {
         Self { out: folder.into(), ..self }
     }
 
-    /// Runs the seeds. For the first unexpected violation of each invariant, it writes a minimized
-    /// failure file, and its figure with the extension `svg`. A test that passes writes nothing.
-    /// If the variable `PARTITURA_REPLAY` names such a file, the test runs only that one.
+    /// Runs the seeds. For each invariant with an unexpected violation, it minimizes a few seeds
+    /// and writes the smallest as a failure file, with its figure (`svg`) and its page (`html`). A
+    /// test that passes writes nothing.
+    ///
+    /// If the variable `PARTITURA_REPLAY` names such a file, the test runs only that one and lists
+    /// its last steps, or those that `PARTITURA_SHOW` selects: `120`, `100-140`, `n2` or `all`.
     ///
     /// # Errors
     ///
@@ -102,7 +115,11 @@ impl Test {
             // Reports invalid random settings once, not as a panic in each seed.
             sweep.of_seed(sweep.from)?;
             self.check_repeats(system, self.seeds.clone().take(REPEATED_SEEDS))?;
-            let mut summary = sweep.run(&workers, &Kept::default(), &|_| (), &mut |_| Ok(()))?;
+            let mut failing: Vec<FailingSeed> = Vec::new();
+            let mut summary = sweep.run(&workers, &Kept::default(), &|_| (), &mut |seed| {
+                failing.push(seed.clone());
+                Ok(())
+            })?;
             sweep.judge(&mut summary, &self.seeds, Extent::Whole, &workers)?;
             summary.notes().iter().for_each(|sentence| note(&summary.label(), sentence));
             results.add(summary.expectation, sentences(&summary));
@@ -114,11 +131,22 @@ impl Test {
                     results.sentences.extend(unmet);
                     continue;
                 }
-                let command =
-                    if self.is_of_code { test_command() } else { violated.command.clone() };
-                let saved = guarded(|| self.minimize(&sweep, violated, &command, &workers));
-                let with_command =
-                    |problem| Problem::new(format!("{problem}; `{command}` repeats the run"));
+                let of_test = self.is_of_code.then(test_command);
+                let command = |seed: u64| {
+                    of_test.clone().unwrap_or_else(|| format!("{} --seed {seed}", sweep.command))
+                };
+                let first = violated.first_seed;
+                let others = other_seeds(&failing, &violated.invariant, first);
+                let minimizer = Minimizer {
+                    sweep: &sweep,
+                    invariant: &violated.invariant,
+                    command: &command,
+                    workers: &workers,
+                };
+                let saved = guarded(|| self.save(&minimizer.smallest(first, &others)?));
+                let with_command = |problem| {
+                    Problem::new(format!("{problem}; `{}` repeats the run", command(first)))
+                };
                 results.add_failure(saved.map_err(with_command));
             }
         }
@@ -135,7 +163,13 @@ impl Test {
             return Ok(());
         }
         let prepared = prepare(&self.scenario, system, self.mutant.as_deref())?;
-        match seeds.into_iter().find_map(|seed| repeatable::difference(&prepared, seed)) {
+        let count = self.seeds.end.saturating_sub(self.seeds.start);
+        let compared = (count / SEEDS_PER_COMPARED).max(COMPARED_MIN);
+        let difference = |(position, seed): (u64, u64)| {
+            let depth = if position < compared { Depth::Contents } else { Depth::Labels };
+            repeatable::difference(&prepared, seed, depth)
+        };
+        match (0..).zip(seeds).find_map(difference) {
             Some(unmet) => Err(TestError::Failed { unmet, failures: vec![], schedules: vec![] }),
             None => Ok(()),
         }
@@ -162,22 +196,14 @@ impl Test {
             timeout: None,
         }
     }
+}
 
-    /// Minimizes the first run with a violation, and writes it with its figure.
-    fn minimize(
-        &self,
-        sweep: &Sweep<'_>,
-        violated: &Violated,
-        command: &str,
-        workers: &Workers,
-    ) -> Result<Saved, Problem> {
-        let seed = violated.first_seed;
-        let (scenario, prepared) = sweep.of_seed(seed)?;
-        let command = command.to_owned();
-        let failure = Failure::of(&scenario, &prepared, seed, &violated.invariant, command)?;
-        let small = guarded(|| shrink(&failure, workers));
-        self.save(&small.map_or(failure, |small| small.failure))
-    }
+/// The seeds besides the first one that violate an invariant, in order.
+fn other_seeds(failing: &[FailingSeed], invariant: &str, first: u64) -> Vec<u64> {
+    let alike = failing.iter().filter(|failed| {
+        failed.result == Reason::Violated && failed.names.iter().any(|name| name == invariant)
+    });
+    alike.map(|failed| failed.seed).filter(|seed| *seed != first).collect()
 }
 
 /// The name of the test on this thread.
@@ -188,7 +214,7 @@ pub(crate) fn running_test() -> Option<String> {
 fn test_command() -> String {
     let profile = if cfg!(debug_assertions) { "" } else { " --release" };
     let selection = running_test().map(|name| format!(" -- --include-ignored --exact {name}"));
-    format!("cargo test{profile}{}", selection.unwrap_or_default())
+    format!("{CARGO_TEST}{profile}{}", selection.unwrap_or_default())
 }
 
 fn catch_panics() {

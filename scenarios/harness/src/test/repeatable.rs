@@ -2,6 +2,7 @@
 
 use sim_engine::{EventKind, NodeId, Recording, Trace, TraceEvent};
 
+use super::inspection::{Depth, at_depth};
 use crate::run::{Prepared, run};
 
 /// The pairs of recorded runs that may be equal by chance before the search gives up.
@@ -9,15 +10,15 @@ const ATTEMPTS_MAX: usize = 10;
 
 const HINT: &str = "the servers use randomness, a clock or an order that is not in the seed, such \
     as `rand::rng`, `Instant::now` or the order of a `HashMap`; use `Context::random` and \
-    `Context::now`";
+    `Context::now`; messages and records are compared by their `Debug`";
 
-/// Runs a seed twice. Returns sentences on the first difference, if there is one.
-pub(super) fn difference(prepared: &Prepared, seed: u64) -> Option<Vec<String>> {
-    let outcome = || run(prepared, seed, Recording::Nothing).outcome;
+/// Runs a seed twice at this depth. Returns sentences on the first difference, if there is one.
+pub(super) fn difference(prepared: &Prepared, seed: u64, depth: Depth) -> Option<Vec<String>> {
+    let outcome = || at_depth(depth, || run(prepared, seed, Recording::Nothing).outcome);
     if outcome().digest == outcome().digest {
         return None;
     }
-    let trace = || run(prepared, seed, Recording::Everything).trace;
+    let trace = || at_depth(Depth::Contents, || run(prepared, seed, Recording::Everything).trace);
     let mut sentences = vec![format!("seed {seed} does not repeat its run")];
     sentences.extend(
         (0..ATTEMPTS_MAX).find_map(|_| first_events(&trace(), &trace())).into_iter().flatten(),

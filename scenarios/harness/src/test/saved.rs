@@ -4,17 +4,18 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use reports::sweep::Judgment;
+use sim_engine::Recording;
 
 use super::files::write;
+use super::inspection::{Depth, at_depth, take_disks};
+use super::listing::{Listing, SHOW};
 use super::verdict::{Results, TestError};
 use super::{Test, note, test_command};
 use crate::document::Problem;
-use crate::failure::{Failure, Shrunk};
+use crate::failure::{Failure, REPLAY, Shrunk, replay_command};
 use crate::file::words::{action, lasting, when};
-use crate::output::command::quoted;
+use crate::run::{Run, run};
 
-/// The variable that makes a test run one failure file instead of its seeds.
-const REPLAY: &str = "PARTITURA_REPLAY";
 /// The most steps and operations that are printed.
 const LINES_MAX: usize = 40;
 
@@ -25,7 +26,7 @@ pub(super) struct Saved {
 }
 
 impl Test {
-    /// Writes a failure with its figure.
+    /// Writes a failure with its figure and its page.
     pub(super) fn save(&self, failure: &Failure) -> Result<Saved, Problem> {
         // Tests of several mutants may share the folder.
         let mutant = self.mutant.as_ref().map(|mutant| format!("+{mutant}")).unwrap_or_default();
@@ -34,9 +35,8 @@ impl Test {
     }
 
     /// The result of the failure file that the environment names, if it is one of this test.
-    #[expect(clippy::disallowed_methods, reason = "the variable selects a run, and changes none")]
     pub(super) fn replay_on_request(&self) -> Option<Result<(), TestError>> {
-        let path = std::env::var(REPLAY).ok().filter(|path| !path.is_empty())?;
+        let path = variable(REPLAY)?;
         match Failure::load(&self.scenario.registry, &path) {
             Ok(failure) => {
                 let is_own = failure.scenario == self.scenario.label()
@@ -48,18 +48,34 @@ impl Test {
     }
 }
 
-/// Runs a failure once, on this thread, for a debugger or for `println!`.
+#[expect(clippy::disallowed_methods, reason = "the variables select a run, and change none")]
+fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.is_empty())
+}
+
+/// Runs a failure once, on this thread, as a debugger and `println!` need it, and lists its steps.
 fn replay(mut failure: Failure, path: &Path) -> Result<(), TestError> {
-    let Some((invariant, violation)) = failure.any_violation()? else {
+    let ready = failure.ready()?;
+    let Run { outcome, trace, .. } =
+        at_depth(Depth::Disks, || run(&ready.prepared, ready.seed, Recording::Everything));
+    let disks = take_disks();
+    let listing = Listing::new(&trace, &disks);
+    let selected = variable(SHOW).map(|selection| listing.selected(&selection)).transpose()?;
+    let Some((invariant, violation)) = failure.any_violation(&ready, outcome) else {
+        if let Some(steps) = selected {
+            note(REPLAY, &steps);
+        }
         note(REPLAY, "this run violates no invariant; no seed was run");
         return Ok(());
     };
+    let steps = selected.unwrap_or_else(|| listing.until(&violation));
     invariant.clone_into(&mut failure.invariant);
     failure.at = violation.at.to_string();
     failure.why = violation.why;
     let mut results = Results::default();
     results.add(Judgment::NotMet, vec![format!("{} fails again", path.display())]);
-    results.add_failure(Ok(Saved { text: described(&failure, path)?, path: path.to_owned() }));
+    let text = format!("{steps}\n\n{}", described(&failure, path)?);
+    results.add_failure(Ok(Saved { text, path: path.to_owned() }));
     results.verdict()
 }
 
@@ -90,10 +106,11 @@ fn described(failure: &Failure, path: &Path) -> Result<String, Problem> {
     if lines.len() > LINES_MAX {
         let _infallible = writeln!(text, "    and {} more", lines.len() - LINES_MAX);
     }
-    let figure = path.with_extension("svg");
-    if figure.is_file() {
-        let _infallible = writeln!(text, "  figure: {}", figure.display());
+    for (name, extension) in [("figure", "svg"), ("page", "html")] {
+        let beside = path.with_extension(extension);
+        if beside.is_file() {
+            let _infallible = writeln!(text, "  {name}: {}", beside.display());
+        }
     }
-    let file = quoted(&path.display().to_string());
-    Ok(format!("{text}  repeat: {REPLAY}={file} {}", test_command()))
+    Ok(format!("{text}  repeat: {}", replay_command(path, &test_command())))
 }

@@ -1,6 +1,7 @@
 //! Tests that pass, fail, or are invalid.
 
 use super::*;
+use crate::failure::Failure;
 use crate::fake;
 
 /// A test of two seeds that writes to a new folder.

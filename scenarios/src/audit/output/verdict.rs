@@ -99,10 +99,11 @@ impl Output<'_> {
         let is_stop = |finding: &Finding| {
             finding.failure.is_one_host_or_zone_down() && finding.worst().writes == Writes::Stop
         };
-        let result = if !audit.already_stopped.is_empty() {
-            "✕ writes are already stopped".to_owned()
-        } else if self.passes() {
+        let survives = audit.already_stopped.is_empty() && self.passes();
+        let result = if survives {
             self.survival()
+        } else if !audit.already_stopped.is_empty() {
+            "✕ writes are already stopped".to_owned()
         } else if audit.findings.iter().any(is_stop) {
             format!("✕ writes stop after the loss of one {}", self.unit())
         } else {
@@ -112,7 +113,7 @@ impl Output<'_> {
             self.provisos().into_iter().map(|proviso| proviso.clause).collect();
         let result = match clauses.join(", and if ") {
             none if none.is_empty() => result,
-            all if result.starts_with('✓') => format!("✓ only if {all}"),
+            all if survives => format!("✓ only if {all}"),
             all => format!("{result}, if {all}"),
         };
         let loss = worst_loss(&audit.findings).map(|(_, row)| row.lost_writes());

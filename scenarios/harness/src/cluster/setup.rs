@@ -1,0 +1,189 @@
+//! What a test says about its system, and whether that is valid.
+
+use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+
+use history_checkers::Model as Supplied;
+use protocols_kit::{LINEARIZABILITY, LinearizableHistory, REFUSALS, each_recovery};
+use serde_json::{Value, json};
+use sim_engine::{Invariant, InvariantInfo};
+
+use super::calls::{CallKind, Calls};
+use super::checks::{Closure, When};
+use super::host::HostNode;
+use super::invariants::{NO_PANIC, SERVES_AGAIN, ServesAgain};
+use super::kebab;
+use super::model::Model;
+use super::server::Server;
+use crate::document::Problem;
+
+/// The role of a server that is given none.
+pub(super) const MEMBER: &str = "member";
+/// Scenarios select nodes by these words.
+const RESERVED_ROLES: [&str; 3] = ["leader", "client", "server"];
+/// A run has at most 64 invariants, with the supplied ones and an observer.
+const CLOSURES_MAX: usize = 60;
+
+/// What a test adds to the protocol at run time.
+pub(super) struct Setup<S> {
+    pub(super) servers: u16,
+    pub(super) clients: u16,
+    pub(super) roles: Vec<(&'static str, RangeInclusive<u64>)>,
+    pub(super) operations: Vec<CallKind>,
+    pub(super) actions: Vec<CallKind>,
+    pub(super) model: Option<Model>,
+    pub(super) closures: Vec<Closure<S>>,
+}
+
+impl<S> Clone for Setup<S> {
+    fn clone(&self) -> Self {
+        Self {
+            servers: self.servers,
+            clients: self.clients,
+            roles: self.roles.clone(),
+            operations: self.operations.clone(),
+            actions: self.actions.clone(),
+            model: self.model.clone(),
+            closures: self.closures.clone(),
+        }
+    }
+}
+
+impl<S: Server> Setup<S> {
+    pub(super) const fn new(servers: u16) -> Self {
+        Self {
+            servers,
+            clients: 3,
+            roles: Vec::new(),
+            operations: Vec::new(),
+            actions: Vec::new(),
+            model: None,
+            closures: Vec::new(),
+        }
+    }
+
+    /// The role of each server.
+    pub(super) fn roles_of_servers(&self) -> Vec<&'static str> {
+        let role = |id: u64| self.roles.iter().find(|(_, ids)| ids.contains(&id));
+        let ids = 1..=u64::from(self.servers);
+        ids.map(|id| role(id).map_or(MEMBER, |(name, _)| *name)).collect()
+    }
+
+    pub(super) fn calls(&self) -> Calls {
+        Calls {
+            servers: self.servers,
+            operations: self.operations.clone(),
+            actions: self.actions.clone(),
+        }
+    }
+
+    const fn checks_history(&self) -> bool {
+        self.clients > 0 && (self.operations.is_empty() || self.model.is_some())
+    }
+
+    /// The descriptions of `no-panic` and of [`Self::further_invariants`], in their order.
+    pub(super) fn infos(&self) -> Vec<InvariantInfo> {
+        let mut infos = vec![NO_PANIC];
+        infos.extend(self.checks_history().then_some(LINEARIZABILITY));
+        infos.extend((self.clients > 0).then_some(SERVES_AGAIN));
+        infos.extend(self.closures.iter().map(Closure::info));
+        infos
+    }
+
+    /// The invariants of a run besides `no-panic`.
+    pub(super) fn further_invariants(&self) -> Vec<Box<dyn Invariant<HostNode<S>>>> {
+        let mut invariants: Vec<Box<dyn Invariant<HostNode<S>>>> = Vec::new();
+        if let Some(model) = &self.model {
+            invariants.push(model.invariant::<S>());
+        } else if self.checks_history() {
+            invariants.push(Box::new(LinearizableHistory::new(Supplied::Store, REFUSALS)));
+        }
+        if self.clients > 0 {
+            invariants.push(each_recovery::<HostNode<S>, ServesAgain>());
+        }
+        invariants.extend(self.closures.iter().map(Closure::invariant));
+        invariants
+    }
+
+    /// The expectation, if it is not the default one. Without `chaos.within`, a check after the
+    /// faults is never due, and that must not count as a pass.
+    pub(super) fn expectation(&self) -> Option<Value> {
+        let late = self.closures.iter().filter(|closure| closure.when == When::AfterFaults);
+        let mut holds: Vec<&str> = late.map(|closure| closure.name).collect();
+        if holds.is_empty() {
+            return None;
+        }
+        holds.extend(self.checks_history().then_some(LINEARIZABILITY.name));
+        Some(json!({ "holds": holds }))
+    }
+
+    pub(super) fn check(&self) -> Result<(), Problem> {
+        let refuse = |what: &str| Err(Problem::new(what));
+        if self.servers == 0 {
+            return refuse("`Cluster::new` requires at least one server");
+        }
+        if self.clients == 0 && !self.operations.is_empty() {
+            return refuse("`Cluster::operation` requires at least one client");
+        }
+        if self.model.is_some() && self.operations.is_empty() {
+            return refuse("`Cluster::model` requires `Cluster::operation`");
+        }
+        self.check_closures()?;
+        self.check_roles()?;
+        for kinds in [&self.operations, &self.actions] {
+            let mut names = BTreeSet::new();
+            for kind in kinds {
+                check_new_name(kind.method, kind.name, &mut names)?;
+                kind.check_length(self.servers).map_err(Problem::new)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn check_closures(&self) -> Result<(), Problem> {
+        if let Some(Closure { method, .. }) = self.closures.get(CLOSURES_MAX) {
+            let what = format!("`{method}`: a test can have at most {CLOSURES_MAX} checks");
+            return Err(Problem::new(what));
+        }
+        let mut names = BTreeSet::from([NO_PANIC.name, LINEARIZABILITY.name, SERVES_AGAIN.name]);
+        let mut closures = self.closures.iter();
+        closures.try_for_each(|closure| check_new_name(closure.method, closure.name, &mut names))
+    }
+
+    fn check_roles(&self) -> Result<(), Problem> {
+        let mut assigned = BTreeSet::new();
+        for (name, ids) in &self.roles {
+            // Several calls can give the same role.
+            check_new_name("Cluster::role", name, &mut BTreeSet::from(RESERVED_ROLES))?;
+            let last = u64::from(self.servers);
+            if ids.is_empty() || *ids.start() == 0 || *ids.end() > last {
+                let what = format!("`Cluster::role`: the ids are 1 to {last}; found {ids:?}");
+                return Err(Problem::new(what));
+            }
+            if let Some(id) = ids.clone().find(|id| !assigned.insert(*id)) {
+                return Err(Problem::new(format!("`Cluster::role`: n{id} has two roles")));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Names become part of the names of files, and of lines with arguments.
+pub(super) fn check_name(method: &str, name: &str) -> Result<(), Problem> {
+    if kebab(name) == name {
+        return Ok(());
+    }
+    let hint = "write it in kebab-case, such as `one-leader`".to_owned();
+    Err(Problem::new(format!("`{method}`: invalid name `{name}`")).hint(hint))
+}
+
+fn check_new_name<'n>(
+    method: &str,
+    name: &'n str,
+    taken: &mut BTreeSet<&'n str>,
+) -> Result<(), Problem> {
+    if !taken.insert(name) {
+        return Err(Problem::new(format!("`{method}`: the name `{name}` is already in use")));
+    }
+    check_name(method, name)
+}
