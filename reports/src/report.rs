@@ -161,12 +161,6 @@ impl Report {
         violations(&self.trace).find(|(_, name)| is_subject(name))
     }
 
-    /// The invariant whose violation is proved: the first unexpected one, or else the explained one.
-    pub(crate) fn proved_invariant(&self) -> Option<&'static str> {
-        let unexpected = self.unexpected_violation().map(|(name, _)| name);
-        unexpected.or(self.explained_violation().map(|(_, name)| name))
-    }
-
     /// The first violation that the scenario neither expects nor allows; that of `subject` if it is
     /// given.
     pub(crate) fn unexpected_violation(&self) -> Option<(&'static str, &ViolationRecord)> {

@@ -254,14 +254,8 @@ fn violation_is_a_line_with_its_causal_chain() {
     s.push(ms(24), Some(n2), Some(got), violated);
     let report = report("A violation", s.trace(ms(60)));
     assert_eq!(
-        crate::why(&report.trace, "leader-completeness"),
-        [
-            "10 ms: c1 invokes write x=1",
-            "10 ms: c1 sends write x=1 to n1, received at 15 ms",
-            "15 ms: n1 sends Append x=1 to n2, received at 24 ms",
-            "24 ms: n2 commits x=1 alone",
-            "24 ms: n2 committed what no majority holds",
-        ]
+        crate::proof::why(&report.trace, "leader-completeness"),
+        ["24 ms: n2 commits x=1 alone", "24 ms: n2 committed what no majority holds"]
     );
     let layout = laid_out("violation", &report);
     assert_eq!(layout.plot.chain.len(), 2);

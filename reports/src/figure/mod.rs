@@ -81,9 +81,20 @@ fn themed(svg: String, theme: Theme) -> String {
     }
 }
 
+/// True if a ring, a bar or a grid shows the violation that a scenario expects. It teaches more
+/// than a proof.
+pub(crate) fn has_concept(report: &Report) -> bool {
+    let is_expected = report.subject.is_none() && report.is_met();
+    is_expected && concepts::alone(&Scene::of(report), Preset::Figure.width()).is_some()
+}
+
+fn proof_pictures(report: &Report, preset: Preset) -> Option<Vec<Picture>> {
+    proof::pictures(report, preset).filter(|_| !has_concept(report))
+}
+
 /// Renders one slide for each step of a run, in the light theme.
 pub fn steps(report: &Report) -> Vec<String> {
-    if let Some(pictures) = proof::pictures(report, Preset::Steps) {
+    if let Some(pictures) = proof_pictures(report, Preset::Steps) {
         return pictures.iter().map(|picture| crate::svg::without_rules(&picture.svg)).collect();
     }
     let pages = slide::pages(lay_out(report, Preset::Steps));
@@ -119,7 +130,7 @@ impl Drawing {
         let run = panel::Run::with(report, scene, story.clone(), preset);
         let layout = plan::best_of(&[run], preset).pop()?;
         let in_player = crate::svg::without_rules(&draw::draw(&[(&layout, 0)], "first"));
-        let file = match proof::pictures(report, preset) {
+        let file = match proof_pictures(report, preset) {
             Some(mut pictures) => pictures.pop()?.svg,
             None => {
                 let page = slide::pages(layout).pop()?;
@@ -138,7 +149,7 @@ fn drawn(report: &Report, options: &Options) -> Figure {
     let is_alone = options.preset == Preset::Poster;
     let preset = if is_alone { Preset::Figure } else { options.preset };
     if let Some(Picture { svg, collisions }) =
-        proof::pictures(report, preset).and_then(|mut all| all.pop())
+        proof_pictures(report, preset).and_then(|mut all| all.pop())
     {
         return Figure { svg, labels_omitted: Vec::new(), collisions };
     }

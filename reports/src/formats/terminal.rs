@@ -256,7 +256,7 @@ impl Writer {
 
     /// Writes the sentences of the proof of the explained violation.
     fn why(&mut self, report: &Report) {
-        let Some(invariant) = report.proved_invariant() else { return };
+        let Some(invariant) = crate::proof::invariant(report) else { return };
         let reasons = Proof::of(report, invariant).map(|proof| proof.lines()).unwrap_or_default();
         if reasons.len() < 2 {
             return;

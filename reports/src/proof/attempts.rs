@@ -2,20 +2,26 @@
 
 use sim_engine::{EventKind, NodeId, TraceEvent};
 
-use super::claim::{Claim, Side};
+use super::claim::{Claim, Form, Side};
 use super::index::{Index, is_decision};
 use super::paths::{Depth, Paths, is_loss, receiver};
 
-/// The operation that is awaited, or else the state of the first node that the violation names, or
-/// else the last decision of any server. The last decisions show how far the system has come.
+/// The operation that is awaited, or else the state of the first running node that the violation
+/// names, or else the last decision of any server. The last decisions show how far the system has
+/// come.
 pub(super) fn claim<'t>(index: &Index<'t>, violated: &'t TraceEvent) -> Claim<'t> {
     const DECISIONS_MAX: usize = 3;
     let mut of_witnesses = Claim::of(index, violated).sides.into_iter();
     let awaited = of_witnesses.find(|side| index.operation(side.event).is_some());
-    let named = index.named_nodes(violated).first().copied();
-    let is_about = |event: &&TraceEvent| {
-        event.node.is_some_and(|node| !index.is_client(node) && named.is_none_or(|own| own == node))
-    };
+    let named = index.named_nodes(violated).into_iter().find(|node| !index.is_down(*node));
+    let servers = || index.trace.node_list.ids().filter(|node| !index.is_client(*node));
+    let mut candidates: Vec<NodeId> = servers()
+        .filter(|node| !index.is_down(*node) && named.is_none_or(|own| own == *node))
+        .collect();
+    if candidates.is_empty() && named.is_none() {
+        candidates = servers().collect();
+    }
+    let is_about = |event: &&TraceEvent| event.node.is_some_and(|node| candidates.contains(&node));
     let latest_first = || index.events.iter().rev().copied().filter(is_about);
     let mut others: Vec<&TraceEvent> =
         latest_first().filter(|event| is_decision(event)).take(DECISIONS_MAX).collect();
@@ -35,7 +41,7 @@ fn as_it_stands<'t>(index: &Index<'t>, node: NodeId) -> Option<Side<'t>> {
             EventKind::Started { .. } => "still waits".to_owned(),
             _ => return None,
         };
-        Some(Side { node, event, value, write: None })
+        Some(Side { node, event, value, form: Form::Predicate, write: None })
     })
 }
 

@@ -7,6 +7,7 @@ use sim_engine::{
 
 use super::index::{Call, Index, Write, is_decision, is_input, key_of, written};
 use crate::report::shows_at;
+use crate::story::words;
 
 /// One side of a contradiction.
 #[derive(Clone, Debug)]
@@ -15,8 +16,20 @@ pub(crate) struct Side<'t> {
     pub(crate) event: &'t TraceEvent,
     /// What the node has or does.
     pub(crate) value: String,
+    pub(super) form: Form,
     /// The client's write that it is about.
     pub(super) write: Option<Write>,
+}
+
+/// What the value of a side is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Form {
+    /// It follows the name of the node.
+    Predicate,
+    /// The caption of a fact.
+    Sentence,
+    /// The message of the invariant, for an event that does not say what is wrong with it.
+    Violation,
 }
 
 /// The evidence of a violation.
@@ -28,7 +41,7 @@ pub(super) struct Claim<'t> {
     pub(super) others: Vec<&'t TraceEvent>,
 }
 
-fn declared<'t>(trace: &'t Trace, violated: &TraceEvent) -> Vec<&'t Evidence> {
+pub(super) fn declared<'t>(trace: &'t Trace, violated: &TraceEvent) -> Vec<&'t Evidence> {
     let evidence = |meaning: &'t Meaning| match meaning {
         Meaning::Evidence(evidence) => Some(&**evidence),
         _ => None,
@@ -40,7 +53,7 @@ fn witnesses(violated: &TraceEvent) -> &[EventId] {
     if let EventKind::Violated { witness, .. } = &violated.what { witness } else { &[] }
 }
 
-/// The time up to which a proof can refer to events. A reply that follows the violation is no cause.
+/// The time up to which a proof can refer to events. A reply after the violation is no cause.
 pub(super) fn end(trace: &Trace, violated: &TraceEvent) -> Instant {
     let complete = shows_at(trace, violated).unwrap_or(violated).at;
     let stated: Vec<EventId> = declared(trace, violated).iter().map(|side| side.event).collect();
@@ -70,9 +83,11 @@ impl<'t> Claim<'t> {
             stated.filter_map(|side| Side::stated(index, side)).collect();
         if sides.is_empty() {
             let step = violated.cause.and_then(|cause| index.get(cause));
-            let last = others.last().copied().or(step);
+            let step = step.filter(|step| step.node.is_some());
+            let last = others.last().copied().or(step).or_else(|| last_change(index, violated));
             let first = others.first().copied().filter(|_| others.len() > 1);
-            sides.extend(first.into_iter().chain(last).filter_map(|event| Side::of(index, event)));
+            sides.extend(first.and_then(|event| Side::of(index, event)));
+            sides.extend(last.and_then(|event| Side::last(index, event, violated)));
         }
         let mut others = [context(index, violated, &sides), others].concat();
         others.retain(|event| sides.iter().all(|side| side.event.id != event.id));
@@ -80,8 +95,21 @@ impl<'t> Claim<'t> {
     }
 }
 
-/// What an invariant with one side compares it with: the previous update of the key of an operation,
-/// or else the last decision of the node. Each other node that it names has its last step, too.
+/// For a violation without a witness: the last fact, write or start of the first node that it
+/// names, or else of any server.
+fn last_change<'t>(index: &Index<'t>, violated: &TraceEvent) -> Option<&'t TraceEvent> {
+    let named = index.named_nodes(violated).first().copied();
+    index.events.iter().rev().copied().find(|event| {
+        let is_change = is_decision(event)
+            || matches!(event.what, EventKind::Written { .. } | EventKind::Started { .. });
+        let is_about = |node| named.map_or(!index.is_client(node), |own| own == node);
+        is_change && event.node.is_some_and(is_about)
+    })
+}
+
+/// What an invariant with one side compares it with: the previous update of the key of an
+/// operation, the previous fact of the same name, or else the last decision of the node. Each other
+/// node that it names has its last step, too.
 fn context<'t>(
     index: &Index<'t>,
     violated: &TraceEvent,
@@ -108,7 +136,13 @@ fn context<'t>(
             let rival = earlier().find(is_rival).and_then(|invoked| index.operation(invoked));
             rival.map(|rival| rival.finished.unwrap_or(rival.invoked))
         }
-        None => latest(last.node),
+        None => {
+            let name = main_fact(index, last.event).and_then(fact_name);
+            let is_alike = |event: &&TraceEvent| {
+                event.node == Some(last.node) && name.is_some() && fact_name(event) == name
+            };
+            earlier().find(is_alike).or_else(|| latest(last.node))
+        }
     };
     events.extend(own);
     events
@@ -124,26 +158,62 @@ impl<'t> Side<'t> {
             _ => evidence.value.clone(),
         };
         let write = evidence.write.or_else(|| write_of(&call?));
-        Some(Self { node: evidence.node, event, value, write })
+        Some(Self { node: evidence.node, event, value, form: Form::Predicate, write })
     }
 
-    pub(super) fn of(index: &Index<'t>, event: &'t TraceEvent) -> Option<Self> {
+    /// An operation, or the caption of a fact.
+    fn told(index: &Index<'t>, event: &'t TraceEvent) -> Option<Self> {
         let node = event.node?;
         if let Some(call) = index.operation(event) {
-            return Some(Self { node, event, value: call.text(), write: write_of(&call) });
+            let write = write_of(&call);
+            return Some(Self { node, event, value: call.text(), form: Form::Predicate, write });
         }
-        // Of a whole step, its most important fact says most.
-        let facts = index.effects(event).filter_map(|effect| match &effect.what {
-            EventKind::Fact(fact) if is_input(event) => Some((fact.weight, effect)),
-            _ => None,
-        });
-        let is_fault = matches!(event.what, EventKind::Crashed { .. } | EventKind::Started { .. });
-        let told = facts.max_by_key(|(weight, _)| *weight).filter(|_| !is_fault);
-        let told = told.map_or(event, |(_, fact)| fact);
-        let value = index.caption(told).or_else(|| index.predicate(told));
-        let value = value.unwrap_or_else(|| "takes a step".to_owned());
-        Some(Self { node, event, value, write: None })
+        let value = index.caption(main_fact(index, event)?)?;
+        Some(Self { node, event, value, form: Form::Sentence, write: None })
     }
+
+    /// The first witness.
+    fn of(index: &Index<'t>, event: &'t TraceEvent) -> Option<Self> {
+        let node = event.node?;
+        Self::told(index, event).or_else(|| {
+            // A new role says more than the name of a fact.
+            let is_role = |effect: &&TraceEvent| matches!(effect.what, EventKind::StateChanged(_));
+            let role = index.effects(index.step_of(event)).find(is_role);
+            let role = role.filter(|_| fact_name(event).is_some());
+            let value =
+                index.predicate(role.or_else(|| main_fact(index, event)).unwrap_or(event))?;
+            Some(Self { node, event, value, form: Form::Predicate, write: None })
+        })
+    }
+
+    /// The witness with which the violation is complete.
+    fn last(index: &Index<'t>, event: &'t TraceEvent, violated: &TraceEvent) -> Option<Self> {
+        let EventKind::Violated { why, .. } = &violated.what else { return None };
+        let node = event.node?;
+        let value = words::first_clauses(why);
+        let in_its_words = Self { node, event, value, form: Form::Violation, write: None };
+        let is_witness =
+            witnesses(violated).contains(&event.id) || index.operation(event).is_some();
+        let is_cause = violated.cause == Some(event.id);
+        Some(Self::told(index, event).filter(|_| is_witness || is_cause).unwrap_or(in_its_words))
+    }
+}
+
+const fn fact_name(event: &TraceEvent) -> Option<&'static str> {
+    if let EventKind::Fact(fact) = &event.what { Some(fact.name) } else { None }
+}
+
+/// A fact itself, or the most important one of a whole step. A crash or a start is no fact.
+fn main_fact<'t>(index: &Index<'t>, event: &'t TraceEvent) -> Option<&'t TraceEvent> {
+    let is_fault = matches!(event.what, EventKind::Crashed { .. } | EventKind::Started { .. });
+    if !is_input(event) || is_fault {
+        return fact_name(event).map(|_| event);
+    }
+    let facts = index.effects(event).filter_map(|effect| match &effect.what {
+        EventKind::Fact(fact) => Some((fact.weight, effect)),
+        _ => None,
+    });
+    facts.max_by_key(|(weight, _)| *weight).map(|(_, fact)| fact)
 }
 
 /// The value that an operation has written, or has read.

@@ -15,6 +15,24 @@ use crate::story::faults;
 /// In a run with more writes, only those of the evidence are followed.
 const WRITES_MAX: usize = 8;
 
+/// How a run ends with one change.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Twin<'t> {
+    pub(super) sentence: &'t str,
+    pub(super) is_violated: bool,
+}
+
+impl<'t> Twin<'t> {
+    pub(super) fn of(trace: &'t Trace, violated: &TraceEvent) -> Option<Self> {
+        trace.meanings(violated).iter().find_map(|meaning| match meaning {
+            Meaning::Twin { sentence, is_violated } => {
+                Some(Self { sentence, is_violated: *is_violated })
+            }
+            _ => None,
+        })
+    }
+}
+
 /// The writes whose way through the run the proofs need.
 pub fn writes_to_follow(trace: &Trace) -> Vec<(Key, i64)> {
     let invoked = trace.events.iter().filter_map(|event| match &event.what {
@@ -84,14 +102,23 @@ pub fn declare_without_mutant(trace: &mut Trace, twin: &Trace, outcome: &Outcome
 }
 
 /// Notes how the run ends without the fault of a step, which an invariant needs to be violated.
+/// It passes over a step that ends a fault, and over an invariant that has its twin.
 pub fn declare_without_fault(trace: &mut Trace, invariant: &str, step: u32, outcome: &Outcome) {
     let Some((violated, _)) = violations(trace).find(|(_, name)| *name == invariant) else {
         return;
     };
-    let is_step = |event: &&TraceEvent| matches!(event.what, EventKind::Step { step: own, .. } if own == step);
+    let is_step = |event: &&TraceEvent| match event.what {
+        EventKind::Step { step: own, .. } => own == step,
+        _ => false,
+    };
     let Some(executed) = trace.events.iter().find(is_step) else { return };
     let needed = faults::needed(trace, violated);
     let Some(fault) = needed.into_iter().find(|fault| fault.id >= executed.id) else { return };
+    let is_recovery =
+        matches!(fault.what, EventKind::FaultEnded { .. } | EventKind::Started { .. });
+    if is_recovery || Twin::of(trace, violated).is_some() {
+        return;
+    }
     let at = crate::story::words::moment(fault.at);
     declare_ending(trace, invariant, &format!("Without the fault at {at}"), outcome);
 }
@@ -101,10 +128,11 @@ fn declare_ending(trace: &mut Trace, invariant: &str, change: &str, twin: &Outco
         return;
     };
     let status = twin.invariants.iter().find(|result| result.name == invariant);
-    let verdict = match status.map(sim_engine::InvariantResult::status) {
-        Some(Status::Violated) => format!("{invariant} is violated, too"),
-        Some(Status::Held) => format!("{invariant} holds"),
-        _ => format!("{invariant} is not violated"),
+    let status = status.map(sim_engine::InvariantResult::status);
+    let verdict = match status {
+        Some(Status::Violated) => format!("`{invariant}` is violated, too"),
+        Some(Status::Held) => format!("`{invariant}` holds"),
+        _ => format!("`{invariant}` is not violated"),
     };
     let index = Index::until(trace, claim::end(trace, violated));
     let last = Claim::of(&index, violated).sides.pop();
@@ -118,7 +146,8 @@ fn declare_ending(trace: &mut Trace, invariant: &str, change: &str, twin: &Outco
         (result != call.text()).then(|| format!("; {}: {result}", index.name(side.node)))
     });
     let sentence = format!("{change}: {verdict}{}", reply.unwrap_or_default());
-    add_to(trace, violated.id, Meaning::Twin(sentence));
+    let is_violated = status == Some(Status::Violated);
+    add_to(trace, violated.id, Meaning::Twin { sentence, is_violated });
 }
 
 /// The first step that differs between two runs, and what the node does in each.
@@ -158,7 +187,7 @@ fn divergence(own: &Trace, twin: &Trace) -> Option<(EventId, String)> {
             found.map_or_else(
                 || format!("{name} takes another step"),
                 |Difference { name: part, values: [with, without] }| {
-                    format!("{name} has {part} {with} instead of {without}")
+                    format!("{name} has `{part}: {with}` instead of `{without}`")
                 },
             )
         }

@@ -71,7 +71,10 @@ fn band<'t>(
             (later.find(is_restart), vec![began.node?])
         }
         EventKind::FaultBegan(view) => {
-            let is_end = |event: &&TraceEvent| matches!(event.what, EventKind::FaultEnded { began: own, .. } if own == began.id);
+            let is_end = |event: &&TraceEvent| match event.what {
+                EventKind::FaultEnded { began: own, .. } => own == began.id,
+                _ => false,
+            };
             (later.find(is_end), struck(view, drawn, index))
         }
         EventKind::Step { meant, .. } => {

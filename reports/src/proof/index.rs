@@ -40,7 +40,8 @@ pub(super) const fn is_input(event: &TraceEvent) -> bool {
 /// True for a fact that its protocol tells in stories.
 pub(super) fn is_decision(event: &TraceEvent) -> bool {
     const WEIGHT_MIN: u8 = 60;
-    matches!(&event.what, EventKind::Fact(fact) if fact.weight >= WEIGHT_MIN && fact.caption.is_some())
+    let EventKind::Fact(fact) = &event.what else { return false };
+    fact.weight >= WEIGHT_MIN && fact.caption.is_some()
 }
 
 /// The key of an operation.
@@ -148,7 +149,10 @@ impl<'t> Index<'t> {
                 EventKind::Invoked { op: own, operation } if *own == op => Some((event, operation)),
                 _ => None,
             })?;
-        let is_end = |event: &&TraceEvent| matches!(event.what, EventKind::Finished { op: own, .. } if own == op);
+        let is_end = |event: &&TraceEvent| match event.what {
+            EventKind::Finished { op: own, .. } => own == op,
+            _ => false,
+        };
         Some(Call { op, operation, invoked, finished: self.events.iter().copied().find(is_end) })
     }
 
@@ -181,6 +185,17 @@ impl<'t> Index<'t> {
 
     pub(super) fn name(&self, node: NodeId) -> String {
         words::name(&self.trace.node_list, node)
+    }
+
+    /// True if a node has crashed and not started again.
+    pub(super) fn is_down(&self, node: NodeId) -> bool {
+        let mut own = self.events.iter().rev().filter(|event| event.node == Some(node));
+        let last = own.find_map(|event| match event.what {
+            EventKind::Crashed { .. } => Some(true),
+            EventKind::Started { .. } => Some(false),
+            _ => None,
+        });
+        last.unwrap_or(false)
     }
 
     pub(super) fn is_client(&self, node: NodeId) -> bool {

@@ -1,11 +1,11 @@
 //! The proof of a violation: one claim, and only the events that it refers to.
 //!
 //! ```text
-//! violation ──claim──> two sides ──paths, faults──> steps and messages ──sentences──> Proof ──page──> SVG
+//! violation ──claim──> two sides ──paths, faults, sentences──> Proof ──page──> SVG
 //! ```
 //!
-//! `attempts` has the claim and the paths of a liveness property. `experiments` adds to a trace what
-//! other runs of its seed show.
+//! `attempts` has the claim and the paths of a liveness property. `experiments` adds to a trace
+//! what other runs of its seed show.
 
 mod attempts;
 mod claim;
@@ -31,7 +31,8 @@ use crate::preset::{Detail, Preset};
 use crate::report::{Report, shows_at, violations};
 use crate::sort::Sort;
 use crate::story::words;
-use claim::{Claim, Side};
+use claim::{Claim, Form, Side};
+use experiments::Twin;
 use faults::Band;
 use index::Index;
 use paths::{Depth, Paths};
@@ -76,11 +77,11 @@ impl<'t> Proof<'t> {
         Self::in_trace(&report.trace, invariant, kind == Some(InvariantKind::Liveness))
     }
 
-    /// The proof that is the figure of a run: that of a failure, or of a violation without a lesson.
+    /// The proof that is the figure of a failure, or of a violation without a lesson.
     pub(crate) fn as_figure(report: &'t Report) -> Option<Self> {
         let is_failure = report.unexpected_violation().is_some() || report.subject.is_some();
         let is_wanted = report.detail == Detail::Lesson && (is_failure || !has_lesson(report));
-        let invariant = report.proved_invariant().filter(|_| is_wanted)?;
+        let invariant = invariant(report).filter(|_| is_wanted)?;
         Self::of(report, invariant).filter(|proof| !proof.sides.is_empty())
     }
 
@@ -103,14 +104,11 @@ impl<'t> Proof<'t> {
                 break;
             }
         }
+        let on_paths: BTreeSet<EventId> = paths.steps.keys().copied().collect();
         add_leaders(&index, &mut paths);
-        let is_first_effect = |event: &&TraceEvent| {
-            trace.meanings(event).iter().any(|meaning| matches!(meaning, Meaning::Diverges(_)))
-        };
-        if let Some(step) = index.events.iter().copied().find(is_first_effect) {
-            paths.add_event(&index, step, None);
-            paths.add_message(&index, step, None);
-        }
+        // Their boxes say enough.
+        let of_leaders: BTreeSet<EventId> =
+            paths.steps.keys().copied().filter(|id| !on_paths.contains(id)).collect();
         // The evidence of an overlap can come later than its begin, but no cause can.
         let at = shows_at(trace, violated).unwrap_or(violated).at;
         let mut bands = faults::of(&index, &paths, violated);
@@ -120,7 +118,15 @@ impl<'t> Proof<'t> {
                 paths.add_event(&index, step, None);
             }
         }
-        let mut sentences = sentences::of(&index, &claim, &paths, is_liveness);
+        // It may be far from the paths, so it brings no faults with it.
+        let is_first_effect = |event: &&TraceEvent| {
+            trace.meanings(event).iter().any(|meaning| matches!(meaning, Meaning::Diverges(_)))
+        };
+        if let Some(step) = index.events.iter().copied().find(is_first_effect) {
+            paths.add_event(&index, step, None);
+            paths.add_message(&index, step, None);
+        }
+        let mut sentences = sentences::of(&index, &claim, &paths, &of_leaders, is_liveness);
         sentences.retain(|sentence| sentence.step.at <= at);
         Some(Self { index, violated, is_liveness, sides: claim.sides, paths, bands, sentences })
     }
@@ -143,11 +149,8 @@ impl<'t> Proof<'t> {
     }
 
     /// How the run ends without the mutant, or without a fault.
-    fn twin(&self) -> Option<&'t str> {
-        self.index.trace.meanings(self.violated).iter().find_map(|meaning| match meaning {
-            Meaning::Twin(sentence) => Some(sentence.as_str()),
-            _ => None,
-        })
+    fn twin(&self) -> Option<Twin<'t>> {
+        Twin::of(self.index.trace, self.violated)
     }
 
     /// Its faults, sentences and sides in the order of time, and then the violation.
@@ -158,8 +161,13 @@ impl<'t> Proof<'t> {
             .sentences
             .iter()
             .map(|sentence| line(sentence.step, sentence.text.trim_end_matches('.').to_owned()));
-        let sides = self.sides.iter().map(|side| {
-            line(side.event, format!("{}: {}", self.index.name(side.node), side.value))
+        let sides = self.sides.iter().filter_map(|side| {
+            let text = match side.form {
+                Form::Predicate => format!("{}: {}", self.index.name(side.node), side.value),
+                Form::Sentence => side.value.trim_end_matches('.').to_owned(),
+                Form::Violation => return None,
+            };
+            Some(line(side.event, text))
         });
         let mut lines: Vec<(EventId, Line)> = faults.chain(sentences).chain(sides).collect();
         lines.order_by(|(id, line)| (line.at, *id));
@@ -205,6 +213,23 @@ fn add_leaders<'t>(index: &Index<'t>, paths: &mut Paths<'t>) {
             paths.add_event(index, event, None);
         }
     }
+}
+
+/// The invariant whose violation is proved: the first unexpected one, or that of the lesson. Of the
+/// others, one that the mutant has caused comes first, and then one that states its evidence.
+pub(crate) fn invariant(report: &Report) -> Option<&'static str> {
+    if let Some((name, _)) = report.unexpected_violation() {
+        return Some(name);
+    }
+    if report.subject.is_some() || has_lesson(report) {
+        return report.explained_violation().map(|(_, name)| name);
+    }
+    let trace = &report.trace;
+    let weakness = |(violated, _): &(&TraceEvent, &str)| {
+        let is_in_twin = Twin::of(trace, violated).is_some_and(|twin| twin.is_violated);
+        (is_in_twin, claim::declared(trace, violated).len() < 2)
+    };
+    violations(trace).min_by_key(weakness).map(|(_, name)| name)
 }
 
 /// True if the scenario says what its figure shows. The captions that a variant inherits do not.

@@ -53,22 +53,30 @@ impl<'t> Paths<'t> {
         let mut paths = Self::default();
         let writes: Vec<Vec<Write>> = claim.sides.iter().map(|side| writes(index, side)).collect();
         for (side, writes) in claim.sides.iter().zip(&writes) {
-            let hue = paths.hue_of(side.write);
+            // Both sides can depend on one write, but they have different colors.
+            let own = writes.last().copied().filter(|write| !paths.values.contains(&Some(*write)));
+            let hue = paths.hue_of(side.write.or(own));
             paths.hues.push(hue);
-            for write in writes {
-                paths.hue_of(Some(*write));
-            }
+        }
+        for write in writes.concat() {
+            paths.hue_of(Some(write));
         }
         for (side, hue) in claim.sides.iter().zip(paths.hues.clone()) {
             paths.add_event(index, side.event, hue);
             paths.follow_triggers(index, side.event, hue, depth);
+            if let Some(end) = index.end_of(side.event) {
+                paths.add_message(index, end, hue);
+            }
         }
         for (side, writes) in claim.sides.iter().zip(&writes) {
             for write in writes {
                 paths.follow_write(index, *write, side.node, side.event.id, depth.hops);
             }
         }
-        for event in claim.others.iter().rev().take(depth.hops / 2) {
+        // Two sides need nothing that has ended before their paths begin.
+        let first = paths.steps.keys().next().copied().filter(|_| claim.sides.len() > 1);
+        let others = claim.others.iter().filter(|event| first.is_none_or(|first| event.id > first));
+        for event in others.rev().take(depth.hops / 2) {
             paths.add_event(index, event, None);
             // A request and its reply, or else the message that has caused the event.
             let hops = if index.operation(event).is_some() { depth.hops.min(4) } else { 1 };

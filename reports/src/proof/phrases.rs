@@ -61,7 +61,7 @@ impl Index<'_> {
             EventKind::Written { label, forced: false } => format!("writes {label} without a sync"),
             EventKind::Fact(fact) => {
                 let details = fact.details_text(&self.trace.node_list);
-                one_line(&format!("emits {} {details}", fact.name))
+                one_line(&format!("emits `{}` {details}", fact.name))
             }
             EventKind::StateChanged(standing) => format!("becomes {}", self.standing(*standing)),
             EventKind::TimerSet { timer, due } => {
@@ -106,8 +106,8 @@ pub(super) struct Difference {
     pub(super) values: [String; 2],
 }
 
-/// The first entry of the logs that differs, then the named values that do.
-pub(super) fn differences(one: &NodeView, other: &NodeView) -> Vec<Difference> {
+/// The first entry of the logs that differs.
+pub(super) fn differing_entry(one: &NodeView, other: &NodeView) -> Option<Difference> {
     let views = [one, other];
     let entry = |view: &NodeView, index: u64| {
         let cell = view.cells.iter().find(|cell| cell.index == index);
@@ -116,17 +116,19 @@ pub(super) fn differences(one: &NodeView, other: &NodeView) -> Vec<Difference> {
     // A view can omit the beginning of its log.
     let first = views.iter().filter_map(|view| Some(view.cells.first()?.index)).max().unwrap_or(0);
     let indexes = views.iter().flat_map(|view| &view.cells).map(|cell| cell.index);
-    let index =
-        indexes.filter(|index| *index >= first && entry(one, *index) != entry(other, *index)).min();
-    let of_log = index.map(|index| Difference {
-        name: format!("entry {index}"),
-        values: views.map(|view| entry(view, index).map_or("none".to_owned(), |(_, value)| value)),
-    });
+    let index = indexes
+        .filter(|index| *index >= first && entry(one, *index) != entry(other, *index))
+        .min()?;
+    let values = views.map(|view| entry(view, index).map_or("none".to_owned(), |(_, value)| value));
+    (values[0] != values[1]).then(|| Difference { name: format!("entry {index}"), values })
+}
+
+/// The first entry of the logs that differs, then the named values that do.
+pub(super) fn differences(one: &NodeView, other: &NodeView) -> Vec<Difference> {
     let of_rows = one.rows.iter().filter_map(|row| {
         let twin = other.rows.iter().find(|twin| twin.name == row.name)?;
         let values = [row.value.clone(), twin.value.clone()];
         (row.value != twin.value).then(|| Difference { name: row.name.to_owned(), values })
     });
-    let is_visible = |difference: &Difference| difference.values[0] != difference.values[1];
-    of_log.into_iter().filter(is_visible).chain(of_rows).collect()
+    differing_entry(one, other).into_iter().chain(of_rows).collect()
 }

@@ -1,12 +1,14 @@
 //! The few sentences of a proof, each at a step that is drawn.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use sim_engine::{EventId, EventKind, Meaning, NodeId, TraceEvent, WaitKind};
 
 use super::claim::Claim;
 use super::index::Index;
-use super::paths::{Paths, is_loss, receiver};
+use super::paths::{Arrow, Paths, is_loss, receiver};
+use super::phrases::label;
 use crate::sort::Sort;
 use crate::story::words;
 
@@ -27,8 +29,8 @@ pub(crate) struct Sentence<'t> {
 pub(crate) enum Topic {
     /// A fact with this weight.
     Fact(u8),
-    /// What a restart has changed.
-    Restart,
+    /// What a restart has changed, or a message that has overtaken another.
+    Accident,
     /// A fact in the step of a side.
     Side,
     /// Why an attempt has failed.
@@ -39,11 +41,12 @@ pub(crate) enum Topic {
     Bug,
 }
 
-/// In the order of their steps.
+/// In the order of their steps. The facts of the `quiet` steps are not told.
 pub(super) fn of<'t>(
     index: &Index<'t>,
     claim: &Claim<'t>,
     paths: &Paths<'t>,
+    quiet: &BTreeSet<EventId>,
     is_liveness: bool,
 ) -> Vec<Sentence<'t>> {
     let steps = paths.steps.values().map(|(step, _)| *step);
@@ -52,6 +55,7 @@ pub(super) fn of<'t>(
         let Some(node) = step.node else { continue };
         let is_side = claim.sides.iter().any(|side| index.step_of(side.event).id == step.id);
         let of_fact = caption(index, claim, step)
+            .filter(|_| !quiet.contains(&step.id))
             .map(|(weight, text)| (if is_side { Topic::Side } else { Topic::Fact(weight) }, text));
         let obstacle = obstacle(index, step, node).filter(|_| is_liveness);
         let candidates = [
@@ -60,14 +64,18 @@ pub(super) fn of<'t>(
             obstacle.map(|text| (Topic::Obstacle, text)),
             after_restart(index, step, node)
                 .filter(|_| acts_later(paths, step))
-                .map(|text| (Topic::Restart, text)),
+                .map(|text| (Topic::Accident, text)),
             of_fact,
         ];
         let sentence = |(topic, text): (Topic, String)| Sentence { step, text, topic };
         all.extend(candidates.into_iter().flatten().take(2).map(sentence));
     }
     if is_liveness {
-        all.extend(claim.sides.first().and_then(|side| silence(index, paths, side.node)));
+        let waiting = claim.sides.first().map(|side| side.node).filter(|id| !index.is_down(*id));
+        all.extend(waiting.and_then(|node| silence(index, paths, node)));
+        all.extend(waiting.and_then(|node| repetitions(index, paths, node)));
+    } else {
+        all.extend(overtaking(index, paths));
     }
     all.order_by(|sentence| Reverse((sentence.topic, sentence.step.id)));
     let mut kept: Vec<Sentence<'t>> = Vec::new();
@@ -99,7 +107,7 @@ fn acts_later(paths: &Paths<'_>, step: &TraceEvent) -> bool {
 
 fn first_effect(index: &Index<'_>, step: &TraceEvent) -> Option<String> {
     index.trace.meanings(step).iter().find_map(|meaning| match meaning {
-        Meaning::Diverges(clauses) => Some(format!("The bug acts here: {clauses}.")),
+        Meaning::Diverges(clauses) => Some(format!("The bug first acts here: {clauses}.")),
         _ => None,
     })
 }
@@ -164,6 +172,41 @@ fn obstacle<'t>(index: &Index<'t>, step: &'t TraceEvent, node: NodeId) -> Option
     declared.map(|clause| words::full_stop(&clause))
 }
 
+/// The last drawn message that has arrived before an earlier one between the same nodes.
+fn overtaking<'t>(index: &Index<'t>, paths: &Paths<'t>) -> Option<Sentence<'t>> {
+    let delivered = || paths.arrows.values().filter(|arrow| !is_loss(arrow.end));
+    let route = |arrow: &Arrow<'_>| (arrow.sent.node, arrow.end.node);
+    delivered().rev().find_map(|late| {
+        let early = delivered().find(|early| {
+            route(early) == route(late)
+                && early.sent.id > late.sent.id
+                && early.end.id < late.end.id
+        })?;
+        let name = index.name(late.end.node?);
+        let (first, second) = (label(late.sent), label(early.sent));
+        let text = format!("{name} gets {first} after {second}, which was sent later.");
+        Some(Sentence { step: late.end, text, topic: Topic::Accident })
+    })
+}
+
+/// How often a node has sent its last drawn request, without another one in between.
+fn repetitions<'t>(index: &Index<'t>, paths: &Paths<'t>, node: NodeId) -> Option<Sentence<'t>> {
+    const COUNT_MIN: usize = 3;
+    let arrow = paths.arrows.values().rfind(|arrow| arrow.sent.node == Some(node))?;
+    let to = receiver(arrow.sent)?;
+    let message = label(arrow.sent);
+    let own = index.back_from(arrow.sent.id).filter(|sent| {
+        let is_routine = matches!(sent.what, EventKind::Sent { routine: true, .. });
+        sent.node == Some(node) && receiver(sent) == Some(to) && !is_routine
+    });
+    let alike: Vec<&TraceEvent> = own.take_while(|sent| label(sent) == message).collect();
+    let first = alike.last().filter(|_| alike.len() >= COUNT_MIN)?;
+    let length = words::length((arrow.sent.at - first.at).as_nanos());
+    let (name, count) = (index.name(node), alike.len());
+    let text = format!("{name} has sent {message} {count} times in {length}.");
+    Some(Sentence { step: arrow.from, text, topic: Topic::Obstacle })
+}
+
 /// Says so if a node has given up, or if its last message has had no effect.
 fn silence<'t>(index: &Index<'t>, paths: &Paths<'t>, node: NodeId) -> Option<Sentence<'t>> {
     let arrow = paths.arrows.values().rfind(|arrow| arrow.sent.node == Some(node));
@@ -183,7 +226,10 @@ fn silence<'t>(index: &Index<'t>, paths: &Paths<'t>, node: NodeId) -> Option<Sen
     let step = arrow.end;
     // A reply needs none.
     let is_reply = index.sent(arrow.from).is_some_and(|request| request.node == step.node);
-    let is_silent = index.effects(step).all(|effect| receiver(effect).is_none());
+    let is_answer = |event: &TraceEvent| event.node == step.node && receiver(event) == Some(node);
+    let mut later = index.events.iter().rev().take_while(|event| event.id > step.id);
+    let is_silent = index.effects(step).all(|effect| receiver(effect).is_none())
+        && !later.any(|event| is_answer(event));
     let is_ignored = is_silent && !is_reply && !is_loss(step);
     let text = format!("{} sends no reply.", index.name(step.node?));
     is_ignored.then_some(Sentence { step, text, topic })

@@ -136,8 +136,8 @@ fn the_initial_value_holds_for_each_model() {
 
 #[test]
 fn joined_logs_are_ordered_by_time() {
-    let text =
-        "{:process 0 :type :invoke :f :read :time 30} {:process 0 :type :ok :f :read :time 40}
+    let text = "{:process 0 :type :invoke :f :read :time 30}
+{:process 0 :type :ok :f :read :value nil :time 40}
 {:process 1 :type :invoke :f :write :value 1 :time 10} {:process 1 :type :ok :f :write :time 20}
 {:process :nemesis :type :info :f :bump :value ##Inf}";
     let reading = reading(text, &Options::default());

@@ -161,7 +161,8 @@ fn the_figure_and_the_verdict_are_written() {
 #[test]
 fn a_directory_is_read_and_no_output_replaces_its_history() {
     let folder = folder("store");
-    let text = "0\t:invoke\t:txn\t[[:r :x nil]]\r\n0\t:ok\t:txn\t[[:r :x [1]]]\r\n";
+    let text = "0\t:invoke\t:txn\t[[:append :x 2] [:r :x nil]]\r\n\
+                0\t:ok\t:txn\t[[:append :x 2] [:r :x [1]]]\r\n";
     std::fs::write(folder.join("history.txt"), text).unwrap();
     let (code, out, _) = partitura(&folder, "check-history .");
     assert!(code == 1 && out.contains("inferred model list-append"), "{out}");

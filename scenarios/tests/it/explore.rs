@@ -64,7 +64,10 @@ fn the_figure_blames_the_read_although_the_write_ends_later() {
     let (_, result) = explore(&folder, "register.json --faults 2");
     let failure = result["violated"][0]["failure"].as_str().unwrap();
     let figure = folder.read(&failure.replace(".json", ".svg"));
-    assert!(figure.contains("c2: read x, ! wrong"), "{figure}");
+    assert!(
+        figure.contains("c2: read x → 1") && figure.contains("c2: read x → nothing"),
+        "{figure}"
+    );
 }
 
 #[test]

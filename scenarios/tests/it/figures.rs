@@ -45,9 +45,16 @@ fn figures_and_reports_are_complete_readable_and_reproducible() {
         if columns > 100 || lines > 90 {
             writeln!(failures, "{name}: {lines} lines of {columns} columns").unwrap();
         }
-        check_captions(&name, &report, &text, svg);
         check_statements(&name, &report, svg);
-        violations += check_chains(&name, &report, svg);
+        // A proof has sentences and causes of its own. The whole run still has those of the story.
+        let is_proof = svg.contains(r#"class="proof""#);
+        let whole = is_proof.then(|| Report { detail: Detail::Full, ..report.clone() });
+        let whole_svg = whole.as_ref().map(|whole| render(whole, &Options::default()).svg);
+        let whole_text = whole.as_ref().map(|whole| terminal(whole, false));
+        let report = whole.as_ref().unwrap_or(&report);
+        let svg = whole_svg.as_ref().unwrap_or(svg);
+        check_captions(&name, report, whole_text.as_ref().unwrap_or(&text), svg);
+        violations += check_chains(&name, report, svg);
     }
     assert!(failures.is_empty(), "{failures}");
     assert!(violations >= 3 || only().is_some() || cfg!(unoptimized), "too few violations");

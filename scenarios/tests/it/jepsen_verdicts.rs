@@ -75,16 +75,16 @@ fn lines_and_columns_end_where_people_see_them_end() {
     check_text(words, "", 1, "hello there");
     let returns = "{:process 0, :type :invoke, :f :read} ; late\r\
                    {:process 0, :type :ok, :f :read, :value 1}\r";
-    check_text(returns, "", 1, "illegal");
+    check_text(returns, "--model register", 1, "illegal");
 }
 
 #[test]
 fn balances_are_negative_only_on_request() {
     let overdraft = "0 read nil => {0 50, 1 50}; 0 transfer {:from 0, :to 1, :amount 70}; \
                      0 read nil => {0 -20, 1 120}";
-    for history in [overdraft, "0 read nil => {0 -20, 1 120}"] {
-        check(history, "", 1, "add `--negative-balances`");
-        check(history, "--negative-balances", 0, "legal");
+    for (history, model) in [(overdraft, ""), ("0 read nil => {0 -20, 1 120}", "--model bank")] {
+        check(history, model, 1, "add `--negative-balances`");
+        check(history, &format!("{model} --negative-balances"), 0, "legal");
     }
 }
 

@@ -285,7 +285,7 @@ fn unwrapped(text: &str) -> String {
 fn a_story_tells_what_has_decided() {
     let folder = Folder::new("outages");
     for (name, line) in [
-        ("hdfs-name-node-hangs", "An administrator sends `hang` to nn1."),
+        ("hdfs-name-node-hangs", "An administrator sends `hang the NameNode` to nn1."),
         ("hdfs-journals-restart", "nn1 skips jn1 until the next segment."),
         ("hdfs-journals-restart", "JournalNodes, and lacks jn1, jn2"),
         ("sentinel-old-master-returns", "selects a:"),

@@ -26,14 +26,17 @@ fn texts(svg: &str) -> String {
 fn defects(report: &Report, invariant: &str) -> Vec<String> {
     let Some(drawn) = proof::drawn(report) else { return vec!["it has no proof".to_owned()] };
     let trace = &report.trace;
-    let is_own = |what: &EventKind| matches!(what, EventKind::Violated { invariant: own, .. } if *own == invariant);
+    let is_own = |what: &EventKind| match what {
+        EventKind::Violated { invariant: own, .. } => *own == invariant,
+        _ => false,
+    };
     let violated = trace.events.iter().rfind(|event| is_own(&event.what)).unwrap();
     let mut defects = Vec::new();
     for id in drawn.events {
         match trace.events.iter().find(|event| event.id == id) {
             None => defects.push(format!("the event {id} is not in the trace")),
             Some(event) if event.at > violated.at => {
-                defects.push(format!("the event {id} is late"))
+                defects.push(format!("the event {id} is late"));
             }
             Some(_) => {}
         }
@@ -82,12 +85,12 @@ fn a_proof_has_both_values_the_first_effect_of_the_bug_and_the_twin() {
         "completes a majority for (1, x)",
         "completes a majority for (2, y)",
         "promise 2 (1, x)",
-        "The bug acts here",
-        "Without the bug: agreement holds",
+        "The bug first acts here",
+        "Without the bug: “agreement” holds",
     ] {
         assert!(texts.contains(part), "{part}: {texts}");
     }
-    assert!(reports::terminal(&report, false).contains("The bug acts here"));
+    assert!(reports::terminal(&report, false).contains("The bug first acts here"));
 }
 
 #[test]
@@ -119,5 +122,5 @@ fn a_proof_has_all_presets_and_chinese() {
     let chinese = Translations::load(Lang::Zh, &[]).unwrap();
     let _language = chinese.enter(Some(&Scenario::load("paxos-hidden-choice").unwrap()));
     let texts = texts(&render(&report, &Options::default()).svg);
-    assert!(texts.contains("缺陷在此生效") && texts.contains("矛盾之处"), "{texts}");
+    assert!(texts.contains("缺陷首次在此生效") && texts.contains("矛盾之处"), "{texts}");
 }

@@ -97,9 +97,9 @@ fn failed_regression_reaches_all_results_of_merge() {
     let output =
         merge.env("GITHUB_ACTIONS", "true").env_remove("GITHUB_STEP_SUMMARY").output().unwrap();
     assert_eq!(output.status.code(), Some(1));
-    assert!(output.stdout.ends_with(b"passed, 2 failed\n"), "{output:?}");
+    assert!(output.stdout.ends_with(b"passed, 1 failed, 1 undecided\n"), "{output:?}");
     assert!(output.stderr.starts_with(b"::error title=./bug.json"), "{output:?}");
-    assert!(folder.read("all/report.html").contains("Sweep report: 2 failed"));
+    assert!(folder.read("all/report.html").contains("Sweep report: 1 failed"));
     assert!(folder.read("j.xml").contains(r#"failures="2""#));
 }
 

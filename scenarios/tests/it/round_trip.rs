@@ -44,7 +44,10 @@ fn each_default_of_the_reference_is_a_setting_that_changes_nothing() {
     for protocol in protocols().map(|entry| entry.name) {
         let text = fs::read_to_string(format!("{ROOT}/templates/{protocol}.json")).unwrap();
         let mut file: Value = text.parse().unwrap();
-        file["systems"][0].as_object_mut().unwrap().remove("config");
+        // The groups of `multi-raft` have no default.
+        if let Some(config) = file["systems"][0].get_mut("config").and_then(Value::as_object_mut) {
+            config.retain(|name, _| name == "groups");
+        }
         let plain = Scenario::parse("plain.json", &file.to_string()).unwrap();
         let system = plain.systems()[0];
         let expected = digest(&plain, system, 1).unwrap();

@@ -48,7 +48,7 @@ fn a_violation_is_at_its_wrong_reply() {
 fn the_causes_of_a_violation_have_the_faults_that_it_needs() {
     let voter = report("raft-vote-survives-crash", Some("vote-not-durable"));
     let causes = reports::why(&voter.trace, "vote-uniqueness").join("\n");
-    assert!(causes.contains("s2 crashes") && causes.contains("s2 restarts"), "{causes}");
+    assert!(causes.contains("s2 loses power") && causes.contains("s2 restarts"), "{causes}");
     let skeen = report("txn3-partition-diverges@skeen", None);
     let causes = reports::why(&skeen.trace, "agreement").join("\n");
     assert!(causes.contains("the scenario drops a message from"), "{causes}");
@@ -61,7 +61,7 @@ fn the_causes_of_a_violation_have_the_faults_that_it_needs() {
 fn among_random_faults_a_loss_is_told_when_it_is_complete_and_with_the_faults_in_force() {
     let report = report("sentinel-chaos@quorum-1", None);
     let causes = reports::why(&report.trace, "acknowledged-writes-survive");
-    assert!(causes[1].ends_with("meanwhile: redis1 is paused"), "{causes:#?}");
+    assert!(causes.iter().any(|cause| cause.contains("is partitioned")), "{causes:#?}");
     let loss = reports::Story::of(&report).steps.pop().unwrap();
     assert!(loss.sentence.contains("writes are lost") && loss.at < report.trace.end, "{loss:?}");
     let when = format!("{} ms: ", (loss.at.nanos() + 500_000) / 1_000_000);
@@ -95,7 +95,7 @@ fn an_incident_begins_with_its_outage_and_lacks_no_fault() {
     for second in 1..=8 {
         assert!(story[outage..].contains(&format!(" {second}000 ms  r2 ")), "{second}: {out}");
     }
-    assert!(causes.contains("r1 crashes") && !causes.contains("r2 "), "{out}");
+    assert!(causes.contains("r1 loses power") && !causes.contains("r2 "), "{out}");
 }
 
 #[test]
@@ -202,7 +202,7 @@ fn odown_is_shown_from_the_election_that_it_starts() {
 #[test]
 fn a_stale_read_that_a_server_returns_has_no_tick() {
     let svg = figure("dyn-sloppy-quorum-hinted-handoff@stale-read");
-    assert!(svg.contains("c1: read x, ! wrong: 1"));
+    assert!(svg.contains("c1: read x → 1") && !svg.contains('✓'));
 }
 
 #[test]

@@ -32,8 +32,8 @@ pub trait Protocol {
     const LEXICON: Lexicon;
     /// All invariants.
     const INVARIANTS: &'static [InvariantInfo];
-    /// The invariants that check an acknowledgment, and then rely on the disks. Once a disk has lost
-    /// synced writes, they are suspended instead of held.
+    /// The invariants that check an acknowledgment, and then rely on the disks. Once a disk has
+    /// lost synced writes, they are suspended instead of held.
     const RELY_ON_DISKS: &'static [&'static str] = &["durability"];
     /// The reasons with which an operation fails after its state was read. Consistency checkers use
     /// them: such a failure reveals something about the state.

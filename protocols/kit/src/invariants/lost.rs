@@ -53,7 +53,7 @@ fn acknowledgment(record: &OperationRecord) -> Option<&Ended> {
 
 impl LostWrites {
     /// Dates the loss that [`judge`](Self::judge) finds next. `settled` is the last event that can
-    /// have dropped writes, with its time. The violation then counts only the writes up to the loss.
+    /// have dropped writes, with its time. The violation counts only the writes up to the loss.
     pub const fn date(&mut self, settled: Option<(EventId, Instant)>) {
         self.dating = Dating::Since(settled);
     }

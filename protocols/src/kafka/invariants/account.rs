@@ -303,8 +303,8 @@ impl Account {
         }
     }
 
-    /// The number of records of the latest leader that a replica may still have. One that was killed
-    /// can have what it had last.
+    /// The number of records of the latest leader that a replica may still have. One that was
+    /// killed can have what it had last.
     pub(super) fn surviving(&self, end: &End<'_, KafkaNode>) -> u64 {
         let kept = self.replicas.iter().map(|(id, observed)| match broker(end.memory(*id)) {
             Some(running) => self.common_prefix(running.log(self.partition)),

@@ -6,7 +6,8 @@ use sim_engine::{EventId, NodeId};
 
 use super::{ink, tint};
 use crate::proof::Proof;
-use crate::proof::phrases::differences;
+use crate::proof::claim::Side;
+use crate::proof::phrases::{differences, differing_entry};
 use crate::svg::shapes::rect;
 use crate::svg::sketch::{Sketch, Style};
 use crate::svg::{Font, Px, Rect, Token, count_px, cut, wrap};
@@ -62,7 +63,7 @@ fn of_lane(proof: &Proof<'_>, node: NodeId, lanes: &[NodeId]) -> Sketch {
     }
     let state = state(proof, node, lanes).into_iter().take(STATE_MAX);
     let lines: Vec<String> = state.map(|text| cut(&text, Font::SMALL, width)).collect();
-    let style = Style::new(Font::SMALL, Token::Muted);
+    let style = Style::new(Font::SMALL, Token::Ink);
     let half = Font::SMALL.leading() / 2;
     sketch.height = sketch.paragraph(&lines, (0, y + half), style) - half;
     if lines.is_empty() {
@@ -71,25 +72,40 @@ fn of_lane(proof: &Proof<'_>, node: NodeId, lanes: &[NodeId]) -> Sketch {
     sketch
 }
 
-/// For liveness, how a server differs from the other ones. Otherwise, what the last step changes.
+/// The first entry in which the logs of two sides on different nodes differ, as `node` has it.
+fn other_entry(proof: &Proof<'_>, node: NodeId) -> Option<String> {
+    let index = &proof.index;
+    let [one, other] = proof.sides.as_slice() else { return None };
+    let own = [one, other].iter().position(|side| side.node == node)?;
+    let view = |side: &Side<'_>| {
+        let view = index.view(side.node, EventId(index.step_of(side.event).id.0 + 1));
+        view.filter(|view| !view.cells.is_empty() && one.node != other.node)
+    };
+    let difference = differing_entry(view(one)?, view(other)?)?;
+    Some(format!("{}: {}", difference.name, difference.values[own]))
+}
+
+/// For liveness, how a server differs from the other ones of its kind. Otherwise, how the logs of
+/// the sides differ, or else what the last step changes.
 fn state(proof: &Proof<'_>, node: NodeId, lanes: &[NodeId]) -> Vec<String> {
     let index = &proof.index;
     let Some(last) = proof.sides.last().filter(|_| !index.is_client(node)) else {
         return Vec::new();
     };
     if !proof.is_liveness {
+        if let Some(entry) = other_entry(proof, node) {
+            return vec![entry];
+        }
         let step = index.step_of(last.event).id;
         let changes = index.changes(node, step, EventId(step.0 + 1));
         return if last.node == node { changes } else { Vec::new() };
     }
     let view = |node: NodeId| index.view(node, proof.violated.id);
-    let is_down = proof
-        .bands
-        .iter()
-        .any(|band| band.is_crash() && band.ended.is_none() && band.nodes == [node]);
-    let Some(own) = view(node).filter(|_| !is_down) else { return Vec::new() };
+    let kind = |node: NodeId| &index.trace.node_list.node_spec(node).kind;
+    let peers = lanes.iter().copied().filter(|other| kind(*other) == kind(node));
+    let Some(own) = view(node).filter(|_| !index.is_down(node)) else { return Vec::new() };
     let mut parts: Vec<String> = Vec::new();
-    for other in lanes.iter().filter_map(|other| view(*other)) {
+    for other in peers.filter_map(view) {
         for difference in differences(own, other) {
             let part = format!("{}: {}", difference.name, difference.values[0]);
             if !parts.contains(&part) {

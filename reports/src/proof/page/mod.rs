@@ -177,11 +177,11 @@ impl Page<'_, '_> {
         let system = report.subtitle.first().unwrap_or(&report.system);
         let mut parts = vec![system.clone()];
         if self.is_failure() {
-            parts.push(format!("{invariant} is violated at {at}"));
+            parts.push(format!("`{invariant}` is violated at {at}"));
             parts.push(format!("it requires: {}", report.short(invariant)));
         } else {
             let why = words::first_clauses(self.proof.why());
-            parts.push(format!("{invariant} is violated at {at}: {why}"));
+            parts.push(format!("`{invariant}` is violated at {at}: {why}"));
         }
         parts
             .extend(violation.and_then(|found| Some(format!("known limit: {}", found.exemption?))));
@@ -193,7 +193,8 @@ impl Page<'_, '_> {
     fn times(&self, sketch: &mut Sketch, y: Px) {
         let proof = self.proof;
         let of_sides = proof.sides.iter().rev().map(|side| proof.index.step_of(side.event).id);
-        let of_faults = proof.bands.iter().map(|band| band.began.id);
+        let of_faults = proof.bands.iter().flat_map(|band| [Some(band.began), band.ended]);
+        let of_faults = of_faults.flatten().map(|event| event.id);
         let mut written: Vec<(Rect, String)> = Vec::new();
         for id in of_sides.chain(of_faults).chain(self.columns.keys().copied()) {
             let Some(column) = self.columns.get(&id) else { continue };
@@ -214,15 +215,17 @@ impl Page<'_, '_> {
         y += 200;
         if let Some(twin) = self.proof.twin() {
             let mutant = report.mutant.iter().map(|name| format!("mutant {name}"));
-            let text: Vec<String> = [twin.to_owned()].into_iter().chain(mutant).collect();
+            let ink = if twin.is_violated { Token::Muted } else { Token::Good };
+            let text: Vec<String> = [twin.sentence.to_owned()].into_iter().chain(mutant).collect();
             let mut row = Sketch::default();
             let lines = wrap(&text.join(" · "), Font::TABLE, room, 2);
-            y = row.paragraph(&lines, (MARGIN, y), Style::new(Font::TABLE, Token::Good));
+            y = row.paragraph(&lines, (MARGIN, y), Style::new(Font::TABLE, ink));
             sketch.insert(row.of_class("twin"), (0, 0));
         }
         sketch.line((MARGIN, y), (self.width - MARGIN, y), Token::Grid, 10);
         let others = violations(&report.trace).map(|(_, name)| name);
-        let others: Vec<&str> = others.filter(|name| *name != self.invariant()).collect();
+        let others = others.filter(|name| *name != self.invariant());
+        let others: Vec<String> = others.map(|name| format!("`{name}`")).collect();
         let mut note = "Events in order, not to scale.".to_owned();
         if !others.is_empty() {
             note = format!("{note} Also violated: {}", others.join(" · "));

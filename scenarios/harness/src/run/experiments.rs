@@ -24,7 +24,7 @@ pub(super) fn declare(prepared: &Prepared, seed: u64, run: &mut Run) {
     }
     let twins = needed_faults(prepared, seed, run);
     if prepared.mutant.is_none() {
-        for (invariant, step, without) in twins {
+        for (invariant, step, without) in twins.into_iter().rev() {
             proof::declare_without_fault(&mut run.trace, invariant, step, &without);
         }
     }
@@ -46,7 +46,7 @@ pub(super) fn declare(prepared: &Prepared, seed: u64, run: &mut Run) {
 }
 
 /// Adds [`Meaning::NeededFor`] to the steps. Random faults are not tried: without one of them, a
-/// run differs by chance. Returns for each invariant the last such step, with the run without it.
+/// run differs by chance. Returns each invariant and such step, with the run without it.
 fn needed_faults(
     prepared: &Prepared,
     seed: u64,
@@ -69,7 +69,6 @@ fn needed_faults(
         let is_gone = |name: &&str| violated(&without).all(|kept| kept != *name);
         for invariant in violated(&run.outcome).filter(is_gone) {
             meanings.push(Meaning::NeededFor(invariant));
-            twins.retain(|(earlier, ..)| *earlier != invariant);
             twins.push((invariant, number, without.clone()));
         }
         run.trace.declare(index, meanings);

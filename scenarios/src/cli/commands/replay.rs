@@ -14,8 +14,8 @@ use reports::lang::translate;
 use reports::sweep::Judgment;
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
-use crate::cli::args::Format;
-use crate::cli::commands::run::report_of;
+use crate::cli::args::{Detail, Format, Preset};
+use crate::cli::commands::run::{drawn_as, report_of};
 use crate::cli::commands::run_files::{locate_engine, name_files, write_files};
 use crate::cli::exports::{Kind, draft_exports, draft_pictures, exports, light_figure};
 use crate::cli::files::{self, Files};
@@ -48,6 +48,13 @@ pub(crate) struct ReplayArguments {
     /// Write no files
     #[arg(long)]
     no_files: bool,
+    /// Figure layout: figure, readme, slide, steps
+    #[arg(long, value_enum, hide_possible_values = true, default_value_t = Preset::Figure)]
+    preset: Preset,
+    /// Figure content: lesson for the proof, or full for the whole run
+    #[arg(long, value_enum, value_name = "LEVEL", hide_possible_values = true)]
+    #[arg(default_value_t = Detail::Lesson)]
+    detail: Detail,
     #[command(flatten)]
     language: LanguageArguments,
     /// Write one more output to FILE, or to stdout with `-`; repeatable
@@ -70,7 +77,7 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
     panics_are_results();
     let recheck = recheck(&failure, &ready, &report.outcome, &Workers::new(None))?;
     let (report, mut others) = shown(&recheck, &failure, &ready, report)?;
-    let mut reports = [report];
+    let mut reports = [drawn_as(report, arguments.preset, arguments.detail)];
     let mut mishaps = Mishaps::default();
     if let Some(folder) = &folder {
         name_files(&mut reports, folder);

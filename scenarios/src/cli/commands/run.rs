@@ -235,11 +235,17 @@ pub(super) fn report(
 ) -> Report {
     let record = if needs_all_events(scenario, arguments) { recorded } else { abridged };
     let report = report_with(record, prepared, seed, command_of(scenario, seed, arguments));
-    let detail = match arguments.detail {
+    let report = drawn_as(report, arguments.preset, arguments.detail);
+    Report { changes: arguments.sets.clone(), ..report }
+}
+
+/// Applies `--preset` and `--detail`.
+pub(super) fn drawn_as(report: Report, preset: Preset, detail: Detail) -> Report {
+    let detail = match detail {
         Detail::Lesson => reports::figure::Detail::Lesson,
         Detail::Full => reports::figure::Detail::Full,
     };
-    Report { preset: page(arguments.preset), detail, changes: arguments.sets.clone(), ..report }
+    Report { preset: page(preset), detail, ..report }
 }
 
 /// Returns `true` if an output counts or lists the events of the whole run.

@@ -57,7 +57,7 @@ fn failover_loses_each_kind_of_acknowledged_write() {
         (by_administrator(json!({"set": {"key": "y"}})), "`SET y 0` of an administrator"),
     ] {
         let lost = format!(
-            "1 of the run's 2 acknowledged writes is lost; redis1, the last server with it, \
+            "1 of 2 acknowledged writes is lost; redis1, the last server with it, \
              loaded a \
              snapshot of redis2: {write}"
         );
@@ -83,7 +83,7 @@ fn cluster_loses_a_write_of_redis_cli() {
 #[test]
 fn restart_loses_only_the_writes_after_the_snapshot() {
     let folder = with_limits(regression("redis-write-after-the-snapshot"));
-    assert_result(&folder, "s.json", 0, "1 of the run's 2 acknowledged writes is lost");
+    assert_result(&folder, "s.json", 0, "1 of 2 acknowledged writes is lost");
 }
 
 #[test]

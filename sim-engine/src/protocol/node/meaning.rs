@@ -426,7 +426,12 @@ pub enum Meaning {
     Evidence(Box<super::Evidence>),
     /// Violation: how the same seed ends without its mutant, or without a fault.
     #[doc(hidden)]
-    Twin(String),
+    Twin {
+        /// The change and its result.
+        sentence: String,
+        /// True if that run violates the invariant, too.
+        is_violated: bool,
+    },
     /// Input of a node: the mutant first acts in this step, as these clauses say.
     #[doc(hidden)]
     Diverges(String),
