@@ -106,8 +106,8 @@ impl<'t> Proof<'t> {
         }
         let on_paths: BTreeSet<EventId> = paths.steps.keys().copied().collect();
         add_leaders(&index, &mut paths);
-        // Their boxes say enough.
-        let of_leaders: BTreeSet<EventId> =
+        // The boxes of these steps say enough.
+        let mut quiet: BTreeSet<EventId> =
             paths.steps.keys().copied().filter(|id| !on_paths.contains(id)).collect();
         // The evidence of an overlap can come later than its begin, but no cause can.
         let at = shows_at(trace, violated).unwrap_or(violated).at;
@@ -123,10 +123,12 @@ impl<'t> Proof<'t> {
             trace.meanings(event).iter().any(|meaning| matches!(meaning, Meaning::Diverges(_)))
         };
         if let Some(step) = index.events.iter().copied().find(is_first_effect) {
+            let known: BTreeSet<EventId> = paths.steps.keys().copied().collect();
             paths.add_event(&index, step, None);
             paths.add_message(&index, step, None);
+            quiet.extend(paths.steps.keys().filter(|id| !known.contains(id)));
         }
-        let mut sentences = sentences::of(&index, &claim, &paths, &of_leaders, is_liveness);
+        let mut sentences = sentences::of(&index, &claim, &paths, &quiet, is_liveness);
         sentences.retain(|sentence| sentence.step.at <= at);
         Some(Self { index, violated, is_liveness, sides: claim.sides, paths, bands, sentences })
     }

@@ -32,7 +32,7 @@ const TEXTS: [&str; 12] = [
 
 /// The functions that may read a text, by file. None of them depends on the words of a protocol
 /// for anything but another text.
-const ALLOWED: [(&str, &str); 23] = [
+const ALLOWED: [(&str, &str); 22] = [
     // Grammar, punctuation, and short forms of a text.
     ("comparison/mod.rs", "headline names"),
     ("comparison/strips.rs", "draw_wall_from labels"),
@@ -44,7 +44,6 @@ const ALLOWED: [(&str, &str); 23] = [
     ("figure/marks/timers.rs", "timer_words"),
     ("figure/tables/owners.rs", "table"),
     ("story/fault_words.rs", "declared"),
-    ("story/why.rs", "fact"),
     ("story/words.rs", "first_clauses fmt full_stop has_verb_of ranges rounded serialize two"),
     // `nodes_in` finds the nodes that a caption names, and `is_about` the invariant
     // that an unmet expectation names. Both are identifiers from the scenario.
