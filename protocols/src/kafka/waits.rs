@@ -89,8 +89,11 @@ pub(super) fn lag(config: &KafkaConfig, followers: Vec<NodeId>, length: Duration
 }
 
 pub(super) fn held_fetch(config: &KafkaConfig) -> Wait {
+    for_new_record().by_millis("replica.fetch.wait.max.ms", config.replica_fetch_wait_max)
+}
+
+pub(super) fn for_new_record() -> Wait {
     Wait::new(WaitKind::Pause, caption!("{node} holds a fetch while it has no new record"))
-        .by_millis("replica.fetch.wait.max.ms", config.replica_fetch_wait_max)
 }
 
 pub(super) fn small_isr(config: &KafkaConfig, replicas: Vec<NodeId>, isr: Vec<NodeId>) -> Wait {

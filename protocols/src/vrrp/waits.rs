@@ -1,6 +1,6 @@
 //! The waits that depend on the state of a node, for the explanation of outages.
 
-use sim_engine::{Protocol, Wait, WaitKind};
+use sim_engine::{NodeId, Protocol, Wait, WaitKind};
 
 use super::Vrrp;
 use super::config::VrrpConfig;
@@ -17,6 +17,22 @@ pub(super) fn for_script(config: &VrrpConfig) -> Option<Wait> {
     let wait = Wait::new(WaitKind::Pause, caption!("{node} waits until its script runs again"));
     let interval = config.track_script?.interval;
     Some(name_setting(wait, &Vrrp::SPELLINGS, "track_script.interval", interval))
+}
+
+/// The script of a master has failed, but its weight lets no other router overtake it.
+pub(super) fn for_higher_priority(weight: i16, own: u8, peer: NodeId, other: u8) -> Wait {
+    let what = caption!(
+        "{node} stays master without its service: priority {other} of {peer} does not beat {own}",
+        own,
+        other,
+        peer
+    );
+    Wait::new(WaitKind::Lack, what).by("track_script.weight", &weight)
+}
+
+pub(super) fn for_daemon() -> Wait {
+    let what = caption!("{node} gets the requests, but has neither keepalived nor the address");
+    Wait::new(WaitKind::Lack, what)
 }
 
 pub(super) fn for_stale_entry(config: &VrrpConfig) -> Wait {

@@ -254,7 +254,7 @@ fn violation_is_a_line_with_its_causal_chain() {
     s.push(ms(24), Some(n2), Some(got), violated);
     let report = report("A violation", s.trace(ms(60)));
     assert_eq!(
-        crate::proof::why(&report.trace, "leader-completeness"),
+        proof::why(&report.trace, "leader-completeness"),
         ["24 ms: n2 commits x=1 alone", "24 ms: n2 committed what no majority holds"]
     );
     let layout = laid_out("violation", &report);

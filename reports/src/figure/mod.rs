@@ -130,12 +130,11 @@ impl Drawing {
         let run = panel::Run::with(report, scene, story.clone(), preset);
         let layout = plan::best_of(&[run], preset).pop()?;
         let in_player = crate::svg::without_rules(&draw::draw(&[(&layout, 0)], "first"));
-        let file = match proof_pictures(report, preset) {
-            Some(mut pictures) => pictures.pop()?.svg,
-            None => {
-                let page = slide::pages(layout).pop()?;
-                draw::draw(&[(&page, 0)], &Options::on(preset).id_prefix)
-            }
+        let file = if let Some(mut pictures) = proof_pictures(report, preset) {
+            pictures.pop()?.svg
+        } else {
+            let page = slide::pages(layout).pop()?;
+            draw::draw(&[(&page, 0)], &Options::on(preset).id_prefix)
         };
         Some(Self { file, in_player, story })
     }

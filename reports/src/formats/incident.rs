@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, Trace, TraceEvent};
 
-use crate::lang::{fragment, template, translate};
+use crate::lang::{fragment, template, translate, translate_if_known};
 use crate::preset::Detail;
 use crate::report::{Report, violations};
 use crate::sort::{IntoSet, Sort};
@@ -152,10 +152,10 @@ fn further_commands(report: &Report, story: &Story) -> Vec<Line> {
         let is_told = nodes.iter().all(|node| replying.contains(node))
             || story.steps.iter().any(|told| told.tells(step));
         let names = words::and_list(&words::names(&trace.node_list, nodes));
-        // A command is typed the same in every language.
+        // A command is typed the same in every language, but some labels describe it in words.
         let sentence = template("An administrator sends `{command}` to {nodes}.")
             .replace("{nodes}", &translate(&names))
-            .replace("{command}", command);
+            .replace("{command}", &translate_if_known(command));
         (!is_told).then(|| Line::new(step.at, step.id, fragment(sentence)))
     };
     let mut lines: Vec<Line> = trace.events.iter().filter_map(line).collect();

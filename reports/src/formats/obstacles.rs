@@ -77,11 +77,29 @@ impl<'r> Obstacle<'r> {
     }
 }
 
-/// What has blocked recovery, oldest first. While all clients are served and all invariants hold,
-/// that is only a rule that applies again and again after all faults have ended.
+/// What has blocked recovery, oldest first. Missing voters count even if no client notices them.
 pub(super) fn all(report: &Report) -> Vec<Obstacle<'_>> {
-    let trace = &report.trace;
     let explained = outages::of(report);
+    let mut obstacles = of_recovery(report, &explained);
+    let first_fault = faults::all(&report.trace).first().map(|fault| fault.at);
+    let Some(first_fault) = first_fault.filter(|_| !super::clients::is_brief(report)) else {
+        return obstacles;
+    };
+    let served_from = explained.iter().map(|found| found.outage.time.end).max();
+    let mut unnoticed = between(report, served_from.unwrap_or(first_fault), Instant::NEVER);
+    unnoticed.retain(|lack| {
+        let is_listed = obstacles.iter().any(|listed| listed.template == lack.template);
+        lack.lacks_voters && !is_listed && !is_told(&explained, lack)
+    });
+    obstacles.extend(unnoticed);
+    obstacles.order_by(|obstacle| obstacle.first_at);
+    obstacles
+}
+
+/// While all clients are served and all invariants hold, only a rule counts that applies again and
+/// again after all faults have ended.
+fn of_recovery<'r>(report: &'r Report, explained: &[Explained]) -> Vec<Obstacle<'r>> {
+    let trace = &report.trace;
     let times = || explained.iter().map(|found| &found.outage.time);
     let faults = faults::all(trace);
     let has_violation = violations(trace).next().is_some();
@@ -114,7 +132,7 @@ pub(super) fn all(report: &Report) -> Vec<Obstacle<'_>> {
     };
     let is_brief = super::clients::is_brief(report);
     obstacles
-        .retain(|own| !own.is_lack || !(is_brief || is_told(&explained, own) || is_followed(own)));
+        .retain(|own| !own.is_lack || !(is_brief || is_told(explained, own) || is_followed(own)));
     obstacles
 }
 

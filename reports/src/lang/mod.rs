@@ -92,6 +92,12 @@ pub fn untranslated() -> Vec<String> {
     with(Translator::untranslated).unwrap_or_default()
 }
 
+/// Translates a text that the language knows, and leaves any other without counting it as missing.
+pub(crate) fn translate_if_known(text: &str) -> Cow<'_, str> {
+    let is_known = with(|translator| translator.look_up(text).is_some()).unwrap_or(false);
+    if is_known { translate(text) } else { Cow::Borrowed(text) }
+}
+
 /// False if shortening `whole` to `part` would lose its translation.
 pub(crate) fn can_shorten(whole: &str, part: &str) -> bool {
     with(|it| it.phrase(part).is_some() || it.phrase(whole).is_none()).unwrap_or(true)

@@ -85,7 +85,7 @@ impl Translator {
         found
     }
 
-    fn look_up(&self, text: &str) -> Option<&str> {
+    pub(super) fn look_up(&self, text: &str) -> Option<&str> {
         let mut small = text.to_owned();
         if let Some(first) = small.get_mut(..1) {
             first.make_ascii_lowercase();

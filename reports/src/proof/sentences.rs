@@ -184,7 +184,7 @@ fn overtaking<'t>(index: &Index<'t>, paths: &Paths<'t>) -> Option<Sentence<'t>> 
         })?;
         let name = index.name(late.end.node?);
         let (first, second) = (label(late.sent), label(early.sent));
-        let text = format!("{name} gets {first} after {second}, which was sent later.");
+        let text = format!("{name} gets `{first}` after `{second}`, which was sent later.");
         Some(Sentence { step: late.end, text, topic: Topic::Accident })
     })
 }
@@ -203,7 +203,7 @@ fn repetitions<'t>(index: &Index<'t>, paths: &Paths<'t>, node: NodeId) -> Option
     let first = alike.last().filter(|_| alike.len() >= COUNT_MIN)?;
     let length = words::length((arrow.sent.at - first.at).as_nanos());
     let (name, count) = (index.name(node), alike.len());
-    let text = format!("{name} has sent {message} {count} times in {length}.");
+    let text = format!("{name} has sent `{message}` {count} times in {length}.");
     Some(Sentence { step: arrow.from, text, topic: Topic::Obstacle })
 }
 

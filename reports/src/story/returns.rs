@@ -27,7 +27,10 @@ pub(crate) fn role_after(scene: &Scene<'_>, restart: &TraceEvent) -> Option<Stri
         .iter()
         .all(|down| down.node != node || down.from <= restart.at || new.from < down.from);
     let is_news = old.leads || new.standing.leads;
-    if scene.has_captions() || !is_same_life || !is_news {
+    let mut meanwhile = own().filter(|state| (restart.at..new.from).contains(&state.from));
+    let is_won = new.standing.class == RoleClass::Leader
+        && meanwhile.any(|state| state.standing.class == RoleClass::Candidate);
+    if scene.has_captions() || !is_same_life || !is_news || is_won {
         return None;
     }
     let leader = new.replicated().map(|leader| words::name(&scene.trace.node_list, leader));

@@ -129,7 +129,7 @@ fn connections(system: &System) -> Vec<Connection<'_>> {
     for from in &system.processes {
         for to in system.processes.iter().filter(|to| to.address != from.address) {
             let mut add = |purpose, is_present| {
-                connections.push(Connection { from, to, purpose, is_present })
+                connections.push(Connection { from, to, purpose, is_present });
             };
             match (&from.role, &to.role) {
                 (Role::Sentinel, Role::Sentinel) => add(Purpose::Vote, true),

@@ -18,7 +18,7 @@ pub(crate) enum Gap {
     NoUpdate,
     /// Clients have only read, so nothing supports the inferred model. Not even a contradiction
     /// counts then.
-    NoModel,
+    OnlyReads,
 }
 
 impl Reading {
@@ -36,7 +36,7 @@ impl Reading {
         let only_reads = objects.operations.iter().all(|operation| operation.call.only_looks())
             && !transactions.iter().flat_map(|transaction| &transaction.operations).any(is_write);
         if self.is_guessed && only_reads && self.requests.history.is_empty() {
-            return Some(Gap::NoModel);
+            return Some(Gap::OnlyReads);
         }
         let lacks_update =
             objects_stay_unchanged(objects, self.workload) || keys_stay_unwritten(transactions);

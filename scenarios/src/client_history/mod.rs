@@ -215,7 +215,7 @@ pub fn read_with(text: &str, options: &Options) -> Result<Reading, Problem> {
             let warning = "no update succeeded, so the history shows nothing";
             reading.remarks.warnings.push(warning.to_owned());
         }
-        Some(Gap::NoModel) => {
+        Some(Gap::OnlyReads) => {
             let warning = "the history has no update, so its model is unknown";
             reading.remarks.warnings.push(warning.to_owned());
         }

@@ -259,6 +259,15 @@ fn incidents_are_put_down_to_their_causes() {
         ("hdfs-name-node-hangs", "waits for the answer to a health check", 0.8),
         ("hbase-region-server-crashes", "waits until a session expires", 0.7),
         ("etcd-all-down", "e1, e2 and e3 are down", 0.95),
+        ("etcd-majority-down", "needs a majority of the voters n1, n2, n3", 0.7),
+        ("etcd-needed-disk-stalls", "needs a majority of the voters n1, n2, n3", 0.25),
+        ("hbase-wal-stalls", "dfs completes a slow sync", 0.9),
+        ("kafka-quorum-and-leader-down", "the controller waits for a heartbeat of A", 0.1),
+        ("kafka-quorum-and-leader-down", "needs a majority of the voters q1, q2, q3", 0.5),
+        ("vrrp-weight-too-small", "priority 100 of r2 does not beat 130", 0.8),
+        ("vrrp-both-stopped", "r1 gets the requests, but has neither keepalived", 0.5),
+        ("consul-majority-down", "s2 needs a majority of the voters s1, s2, s3", 0.7),
+        ("zookeeper-majority-down", "s2 needs a majority of the voters s1, s2, s3", 0.7),
     ] {
         let file = format!("{}/tests/testdata/outages/{name}.json", env!("CARGO_MANIFEST_DIR"));
         let outages = Outages::of(&file, &[], 42..43);
@@ -290,12 +299,30 @@ fn a_story_tells_what_has_decided() {
         ("hdfs-journals-restart", "JournalNodes, and lacks jn1, jn2"),
         ("sentinel-old-master-returns", "selects a:"),
         ("sentinel-old-master-returns", "a server without the write can take over"),
+        ("kafka-quorum-down", "q3 needs a majority of the voters q1, q2, q3, and finds q3"),
     ] {
         let file = format!("{}/tests/testdata/outages/{name}.json", env!("CARGO_MANIFEST_DIR"));
         folder.file("incident.json", &std::fs::read_to_string(file).unwrap());
         let (_, out, _) = folder.texts("incident.json --no-files");
         assert!(unwrapped(&out).contains(line), "{line}: {out}");
     }
+}
+
+#[test]
+fn a_leader_that_is_elected_again_does_not_return_as_leader() {
+    let folder = Folder::new("outages");
+    folder.file("down.json", include_str!("../testdata/outages/zookeeper-majority-down.json"));
+    let (_, out, _) = folder.texts("down.json --no-files");
+    assert!(out.contains("s3 leads epoch 2"), "{out}");
+    assert!(!unwrapped(&out).contains("returns as leader"), "{out}");
+}
+
+#[test]
+fn a_command_that_is_described_in_words_is_translated() {
+    let folder = Folder::new("outages");
+    folder.file("weight.json", include_str!("../testdata/outages/vrrp-weight-too-small.json"));
+    let (_, out, _) = folder.texts("weight.json --no-files --lang zh");
+    assert!(out.contains("使服务失效") && !out.contains("fail the service"), "{out}");
 }
 
 #[test]

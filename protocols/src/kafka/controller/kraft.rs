@@ -272,6 +272,7 @@ impl Active {
             }
             Alarm::CreateTopic => self.decisions.stop_waiting(),
             Alarm::MetadataWait => {
+                out.explain_wait(|| Some(waits::for_new_record()));
                 self.answer_fetches(None, out);
                 out.set_timer(Timer::Kafka(Alarm::MetadataWait), cx.config().metadata_wait());
             }

@@ -8,7 +8,7 @@ use sim_engine::{Event, Instant, Never, NodeId, NodeView, Reply, RoleClass, Row,
 
 use super::admin::Admin;
 use super::client::ArpCache;
-use super::config::{VrrpConfig, VrrpRole, router_number};
+use super::config::{OWNER, VrrpConfig, VrrpRole, router_number, routers};
 use super::message::{Alarm, Fact, Message};
 use super::mutants::MASTER_IGNORES_ARP;
 use super::waits;
@@ -78,14 +78,29 @@ impl Host {
         }
     }
 
-    fn serve(&self, client: NodeId, request: &Request, out: &mut Out) {
+    fn serve(&self, cx: &Cx<'_>, client: NodeId, request: &Request, out: &mut Out) {
         let answer = if self.service_works {
             Answer::Applied(Reply::Value(Some(self.number.into())))
         } else {
+            out.explain_wait(|| self.lack_of_successor(cx));
             Answer::Refused("the service is down")
         };
         out.emit(Fact::Reached { client });
         out.send(client, Message::Response(request.respond(answer)));
+    }
+
+    /// Says so if the script has failed, and no healthy router would have a higher priority.
+    fn lack_of_successor(&self, cx: &Cx<'_>) -> Option<sim_engine::Wait> {
+        let config = cx.config();
+        let weight = config.track_script?.weight;
+        let own = self.daemon.as_ref()?.priority();
+        let base = cx.node_spec().role.priority()?;
+        let is_lowered =
+            base != OWNER && weight != 0 && own == config.effective_priority(base, false);
+        let others = routers(cx.node_list()).filter(|(router, _)| *router != cx.id());
+        let (peer, peer_base) = others.max_by_key(|(_, priority)| *priority)?;
+        let other = config.effective_priority(peer_base, true);
+        (is_lowered && own >= other).then(|| waits::for_higher_priority(weight, own, peer, other))
     }
 }
 
@@ -129,11 +144,14 @@ impl Service for Host {
                 daemon.on_advert(cx, from, priority, out);
             }
             (Event::Message { from, message }, _) if has_address => match message {
-                Message::Request(request) => self.serve(from, &request, out),
+                Message::Request(request) => self.serve(cx, from, &request, out),
                 Message::ArpRequest if cx.mutant(MASTER_IGNORES_ARP) => {}
                 Message::ArpRequest => out.send(from, Message::ArpReply),
                 _ => {}
             },
+            (Event::Message { message: Message::Request(_), .. }, None) => {
+                out.explain_wait(|| Some(waits::for_daemon()));
+            }
             _ => {}
         }
     }

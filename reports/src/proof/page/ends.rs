@@ -47,8 +47,8 @@ fn of_lane(proof: &Proof<'_>, node: NodeId, lanes: &[NodeId]) -> Sketch {
     let mut y = 0;
     let sides = proof.sides.iter().zip(&proof.paths.hues).enumerate();
     for (position, (side, hue)) in sides.filter(|(_, (side, _))| side.node == node) {
-        let lines = wrap(&side.value, Font::CELL, width - 160, 6);
-        let area = Rect::new(0, y, width, Font::CELL.leading() * count_px(lines.len()) + 110);
+        let value = wrap(&side.value, Font::CELL, width - 160, 6);
+        let area = Rect::new(0, y, width, Font::CELL.leading() * count_px(value.len()) + 110);
         let is_last = position + 1 == proof.sides.len();
         let mut tile = Sketch::default();
         tile.tile(area, tint(*hue), ink(*hue));
@@ -57,16 +57,16 @@ fn of_lane(proof: &Proof<'_>, node: NodeId, lanes: &[NodeId]) -> Sketch {
             tile.put(frame.stroke(Token::Fault, 22));
         }
         let first = (80, y + 55 + Font::CELL.leading() / 2);
-        tile.paragraph(&lines, first, Style::new(Font::CELL, ink(*hue)));
+        tile.paragraph(&value, first, Style::new(Font::CELL, ink(*hue)));
         sketch.insert(tile.of_class("side"), (0, 0));
         y = area.bottom() + 80;
     }
     let state = state(proof, node, lanes).into_iter().take(STATE_MAX);
-    let lines: Vec<String> = state.map(|text| cut(&text, Font::SMALL, width)).collect();
+    let parts: Vec<String> = state.map(|text| cut(&text, Font::SMALL, width)).collect();
     let style = Style::new(Font::SMALL, Token::Ink);
     let half = Font::SMALL.leading() / 2;
-    sketch.height = sketch.paragraph(&lines, (0, y + half), style) - half;
-    if lines.is_empty() {
+    sketch.height = sketch.paragraph(&parts, (0, y + half), style) - half;
+    if parts.is_empty() {
         sketch.height = (y - 80).max(0);
     }
     sketch

@@ -2,6 +2,7 @@
 
 mod faults;
 mod landmarks;
+mod majority;
 mod reason;
 mod standstill;
 mod walk;

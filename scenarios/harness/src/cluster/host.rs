@@ -181,15 +181,10 @@ impl<S: Server> Service for Host<S> {
     }
 
     fn standing(&self) -> Standing {
-        match self.term {
-            Some(epoch) => {
-                Standing { role: "leader", class: RoleClass::Leader, leads: true, epoch }
-            }
-            None => {
-                let role = self.context.role();
-                Standing { role, class: RoleClass::Follower, leads: false, epoch: 0 }
-            }
+        if let Some(epoch) = self.term {
+            return Standing { role: "leader", class: RoleClass::Leader, leads: true, epoch };
         }
+        Standing { role: self.context.role(), class: RoleClass::Follower, leads: false, epoch: 0 }
     }
 
     fn view(&self) -> NodeView {

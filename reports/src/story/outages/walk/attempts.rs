@@ -138,6 +138,10 @@ impl<'s, 'a> Walk<'s, 'a> {
             self.claim(change.event.at, reason);
             return Some(self.leave_for(change));
         }
+        let span = Window { from: since, to: until };
+        if interval.kind == WaitKind::Attempt && self.blame_stalled_peer(node, span) {
+            return interval.begin;
+        }
         // What has happened after the outage does not count.
         let first = Repeats { count: 0, last_since: since };
         let repeats = self.leg.repeats.entry((node, interval.name)).or_insert(first);
@@ -173,6 +177,23 @@ impl<'s, 'a> Walk<'s, 'a> {
         interval.begin
     }
 
+    /// No shorter timeout helps while the asked node is in a slow sync that outlasts the attempt.
+    /// Gives that time to its disk, and returns `true` if the whole attempt is explained.
+    fn blame_stalled_peer(&mut self, node: NodeId, attempt: Window) -> bool {
+        let stall = self.landmarks.slow_syncs.iter().find(|(peer, sync)| {
+            let is_asked = self.leg.hops.contains(&Hop { from: node, to: *peer });
+            is_asked && sync.from < attempt.to && attempt.to <= sync.to
+        });
+        let Some(&(peer, sync)) = stall else { return false };
+        let stalled_at = sync.from.max(attempt.from);
+        self.on_disk(peer, stalled_at, attempt.to);
+        let is_whole = stalled_at.since(attempt.from).as_nanos() <= self.landmarks.transit_max;
+        if is_whole {
+            self.claim(attempt.from, Reason::work());
+        }
+        is_whole
+    }
+
     pub(super) fn leave_for(&mut self, change: Change<'a>) -> &'a TraceEvent {
         self.give_back(change.event.at);
         let hops = std::mem::take(&mut self.leg.hops);
@@ -200,13 +221,23 @@ impl<'s, 'a> Walk<'s, 'a> {
                 || (self.scene.is_client(node) && matches!(change.event.what, EventKind::Fact(_)));
             let is_asked = |hop: &Hop| hop.to == change.node && (hop.from == node || serves);
             if change.node == node {
-                change.event.at < interval.to
+                change.event.at < interval.to || self.is_fetched(change, interval.to)
             } else {
                 let is_announced = change.event.at < interval.to && self.has_reached(change, node);
                 is_announced || (!change.is_candidacy && self.leg.hops.iter().any(is_asked))
             }
         };
         recent.filter(|change| !self.passed.contains(&change.event.id)).find(matters).copied()
+    }
+
+    /// True if a deadline of a node has ended while a peer was asking it again after its timer. The
+    /// reply then carries that decision, although the timer is its cause.
+    fn is_fetched(&self, change: &Change<'_>, fired_at: Instant) -> bool {
+        let rule = ended_rule(self.scene, change.event);
+        let round_trip = 2 * self.landmarks.transit_max;
+        rule.is_some_and(|rule| rule.kind == WaitKind::Deadline)
+            && change.event.at.since(fired_at).as_nanos() <= round_trip
+            && self.leg.hops.iter().any(|hop| hop.to == change.node)
     }
 
     /// True if the step of an unblocking fact has sent a client a message that has arrived, such as

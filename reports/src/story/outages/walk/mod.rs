@@ -13,7 +13,7 @@ use self::attempts::Repeats;
 use super::faults::{Hindrance, Hop};
 use super::landmarks::{Landmarks, ended_rule};
 use super::reason::{Kind, Reason};
-use super::{Part, standstill};
+use super::{Part, majority, standstill};
 use crate::story::{Scene, Window, before};
 
 /// Periodic work checks a rule this soon after the step from which its time runs.
@@ -141,7 +141,8 @@ impl<'s, 'a> Walk<'s, 'a> {
                 None => vec![Part { span, reason: standstill::unexplained(&self, span) }],
             }
         };
-        let mut parts: Vec<Part> = parts.into_iter().flat_map(resolve).collect();
+        let resolved = parts.into_iter().flat_map(resolve);
+        let mut parts: Vec<Part> = resolved.flat_map(|part| majority::split(&self, part)).collect();
         join_equal(&mut parts);
         parts
     }
@@ -188,8 +189,14 @@ impl<'s, 'a> Walk<'s, 'a> {
 
     /// After a lack has ended, only what the node has said meanwhile names who was missing.
     fn reason_of_rule(&self, node: NodeId, rule: &Wait, span: Window) -> Reason {
-        let is_lack = rule.kind == WaitKind::Lack;
-        let said = is_lack.then(|| standstill::lack_of(self.scene, node, span)).flatten();
+        let said = match rule.kind {
+            WaitKind::Lack => standstill::lack_of(self.scene, node, span),
+            // No timeout lets an attempt succeed for which nodes are missing.
+            WaitKind::Attempt => {
+                standstill::lack_of(self.scene, node, Window { from: span.to, ..span })
+            }
+            _ => None,
+        };
         said.unwrap_or_else(|| Reason::declared(self.scene, node, rule))
     }
 

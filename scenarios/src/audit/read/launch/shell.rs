@@ -44,7 +44,7 @@ impl Flow {
     fn keyword(&mut self, word: &str) {
         match (word, self.branches.last_mut()) {
             ("if", _) => {
-                self.branches.push(Branch { is_taken: Some(true), is_settled: Some(false) })
+                self.branches.push(Branch { is_taken: Some(true), is_settled: Some(false) });
             }
             ("while" | "until" | "for" | "case", _) => {
                 self.branches.push(Branch { is_taken: None, is_settled: None });

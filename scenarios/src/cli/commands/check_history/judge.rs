@@ -144,7 +144,7 @@ impl Case<'_> {
         while verdict == Verdict::Undecided && check.is_search() && goes_on() {
             verdict = check.advance(STEPS);
         }
-        if gap == Some(Gap::NoModel) || (verdict != Verdict::Illegal && gap.is_some()) {
+        if gap == Some(Gap::OnlyReads) || (verdict != Verdict::Illegal && gap.is_some()) {
             verdict = Verdict::Undecided;
             remarks.obstacle = gap.map(gap_words);
         } else if verdict == Verdict::Undecided && !check.is_search() {
@@ -195,7 +195,7 @@ impl Case<'_> {
         let shared = Arc::clone(&transactions);
         let time_left = self.arguments.budget.saturating_sub(self.start.elapsed());
         let result = super::within(time_left, move || shared.check(level));
-        let result = if gap == Some(Gap::NoModel) { Some(Ok(())) } else { result };
+        let result = if gap == Some(Gap::OnlyReads) { Some(Ok(())) } else { result };
         let describe = |at: &usize| {
             let outcome = match transactions.history[*at].completion {
                 Completion::Ok(_) => "ok",
@@ -301,7 +301,7 @@ const fn gap_words(gap: Gap) -> &'static str {
     match gap {
         Gap::NoSuccess => NO_SUCCESS,
         Gap::NoUpdate => NO_UPDATE,
-        Gap::NoModel => NO_MODEL,
+        Gap::OnlyReads => NO_MODEL,
     }
 }
 

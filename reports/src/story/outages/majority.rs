@@ -1,0 +1,63 @@
+//! While most voters are down, an outage has their lack as its reason, and not one of them.
+
+use sim_engine::{Detail, Meaning, NodeId, TraceEvent, Wait};
+
+use super::Part;
+use super::faults::Hindrance;
+use super::landmarks::is_open_lack;
+use super::reason::Reason;
+use super::walk::Walk;
+use crate::story::Window;
+
+/// If a part blames a voter that is down, gives the time without a majority to what a node has
+/// lacked meanwhile.
+pub(super) fn split(walk: &Walk<'_, '_>, part: Part) -> Vec<Part> {
+    let Some(lack) = lack_during(walk, &part) else { return vec![part] };
+    let earlier = Part { span: Window { to: lack.span.from, ..part.span }, ..part.clone() };
+    let later = Part { span: Window { from: lack.span.to, ..part.span }, ..part };
+    [earlier, lack, later].into_iter().filter(|part| part.span.nanos() > 0).collect()
+}
+
+fn lack_during(walk: &Walk<'_, '_>, part: &Part) -> Option<Part> {
+    let Window { from, to } = part.span;
+    let mut faults = walk.landmarks.hindrances.iter();
+    let blamed = faults.find(|fault| fault.overlaps(from, to) && fault.reason == part.reason)?;
+    let node = part.reason.subject().filter(|node| blamed.is_down(*node))?;
+    let of_step = |step: &TraceEvent| {
+        walk.scene.trace.meanings(step).iter().find_map(|meaning| {
+            let Meaning::Waited(wait) = meaning else { return None };
+            let voters = voters_of(wait).filter(|voters| voters.contains(&node))?;
+            let span = without_majority(walk, voters, step, part.span)?;
+            Some(Part { span, reason: Reason::declared(walk.scene, step.node?, wait) })
+        })
+    };
+    let steps = walk.scene.events_between(blamed.from, blamed.to);
+    steps.filter_map(of_step).max_by_key(|lack| lack.span.nanos())
+}
+
+/// The voters, if a node still lacks their majority.
+fn voters_of(wait: &Wait) -> Option<&[NodeId]> {
+    wait.what.values.iter().find_map(|(name, value)| match value {
+        Detail::Nodes(voters) if *name == "voters" && is_open_lack(wait) => Some(voters.as_slice()),
+        _ => None,
+    })
+}
+
+/// The time in `span` for which the voters that are down at a step are all down, if they are
+/// several and leave no majority.
+fn without_majority(
+    walk: &Walk<'_, '_>,
+    voters: &[NodeId],
+    step: &TraceEvent,
+    span: Window,
+) -> Option<Window> {
+    let is_missing = |fault: &&Hindrance<'_>| {
+        (fault.from..fault.to).contains(&step.at)
+            && voters.iter().any(|voter| fault.is_down(*voter))
+    };
+    let downs: Vec<&Hindrance<'_>> = walk.landmarks.hindrances.iter().filter(is_missing).collect();
+    let from = downs.iter().map(|down| down.from).max()?.max(span.from);
+    let to = downs.iter().map(|down| down.to).min()?.min(span.to);
+    let is_lost = downs.len() > 1 && 2 * downs.len() >= voters.len();
+    (is_lost && from < to).then_some(Window { from, to })
+}
