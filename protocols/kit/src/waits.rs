@@ -59,5 +59,7 @@ pub fn lack_of_voters(voters: Vec<NodeId>, takes_part: impl Fn(NodeId) -> bool) 
     } else {
         caption!("{node} needs a majority of the voters {voters}, and finds {found}", voters, found)
     };
-    Wait::new(WaitKind::Lack, what)
+    let mut lack = Wait::new(WaitKind::Lack, what);
+    lack.lacks_majority = true;
+    lack
 }

@@ -16,6 +16,8 @@ const FAULTS_MAX: usize = 20;
 const FURTHER_MAX: usize = 11;
 /// The number of further lines from which on only faults are added.
 const LINES_MAX: usize = 14;
+/// The commands that are told if there are too many.
+const EXAMPLES: usize = 3;
 
 pub(super) fn most(report: &Report, usually: usize) -> usize {
     if report.detail == Detail::Full { usize::MAX } else { usually }
@@ -159,7 +161,9 @@ fn further_commands(report: &Report, story: &Story) -> Vec<Line> {
         (!is_told).then(|| Line::new(step.at, step.id, fragment(sentence)))
     };
     let mut lines: Vec<Line> = trace.events.iter().filter_map(line).collect();
-    let omitted = lines.split_off(lines.len().min(most(report, FAULTS_MAX)));
+    // So many commands are a workload, of which the first ones give an idea.
+    let told = if lines.len() > most(report, FAULTS_MAX) { EXAMPLES } else { lines.len() };
+    let omitted = lines.split_off(told);
     lines.extend(omitted.last().map(|last| {
         let sentence = format!("Further commands: {}; `--detail full` lists them.", omitted.len());
         Line::new(last.at, last.event, sentence)

@@ -49,8 +49,7 @@ impl<'r> Obstacle<'r> {
                 let clause = words::fill(&wait.what, node, &report.trace.node_list);
                 let setting = wait.setting.as_ref().map(|(name, value)| format!("{name} {value}"));
                 let lack = new(wait.what.template, clause, setting.unwrap_or_default(), true);
-                let lacks_voters = wait.what.values.iter().any(|(name, _)| *name == "voters");
-                Some(Self { lacks_voters, ..lack })
+                Some(Self { lacks_voters: wait.lacks_majority, ..lack })
             }
             _ => None,
         };

@@ -9,7 +9,7 @@ use crate::lang::{fragment, padded, translate, wrap_columns};
 use crate::measure::Holders;
 use crate::preset::Detail;
 use crate::proof::Proof;
-use crate::report::Report;
+use crate::report::{Report, main_clause};
 use crate::story::{Story, words};
 
 /// A longer message of a violation is complete only with `--detail full`.
@@ -269,7 +269,10 @@ impl Writer {
             let number = self.paint(Style::Bold, &format!("{n:>5}"));
             let at = self.paint(Style::Dim, &format!("{:>9}", words::moment(reason.at)));
             // The list of invariants has the whole message of the violation.
-            self.wrapped(&format!("{number}  {at}  "), 18, &words::first_clauses(&reason.text));
+            let is_last = n == reasons.len();
+            let main = main_clause(&reason.text).filter(|_| is_last).map(str::to_owned);
+            let text = main.unwrap_or_else(|| words::first_clauses(&reason.text));
+            self.wrapped(&format!("{number}  {at}  "), 18, &text);
         }
         self.line("");
     }

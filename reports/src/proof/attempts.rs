@@ -2,7 +2,7 @@
 
 use sim_engine::{EventKind, NodeId, TraceEvent};
 
-use super::claim::{Claim, Form, Side};
+use super::claim::{Claim, Side};
 use super::index::{Index, is_decision};
 use super::paths::{Depth, Paths, is_loss, receiver};
 
@@ -27,22 +27,20 @@ pub(super) fn claim<'t>(index: &Index<'t>, violated: &'t TraceEvent) -> Claim<'t
         latest_first().filter(|event| is_decision(event)).take(DECISIONS_MAX).collect();
     others.reverse();
     let last_active = || others.last().copied().or_else(|| latest_first().next())?.node;
-    let side = awaited.or_else(|| as_it_stands(index, named.or_else(last_active)?));
+    let side = awaited.or_else(|| as_it_stands(index, named.or_else(last_active)?, violated));
     Claim { sides: Vec::from_iter(side), others }
 }
 
-/// A node with its last change of state.
-fn as_it_stands<'t>(index: &Index<'t>, node: NodeId) -> Option<Side<'t>> {
-    let mut own = index.events.iter().rev().copied().filter(|event| event.node == Some(node));
-    own.find_map(|event| {
-        let value = match event.what {
-            EventKind::StateChanged(standing) => format!("stays {}", index.standing(standing)),
-            EventKind::Crashed { .. } => "stays down".to_owned(),
-            EventKind::Started { .. } => "still waits".to_owned(),
-            _ => return None,
-        };
-        Some(Side { node, event, value, form: Form::Predicate, write: None })
-    })
+/// A node with its last change of state, and what the invariant misses.
+fn as_it_stands<'t>(index: &Index<'t>, node: NodeId, violated: &TraceEvent) -> Option<Side<'t>> {
+    let event = index.events.iter().rev().copied().find(|event| {
+        let is_change = matches!(
+            event.what,
+            EventKind::StateChanged(_) | EventKind::Crashed { .. } | EventKind::Started { .. }
+        );
+        is_change && event.node == Some(node)
+    })?;
+    Side::of_violation(event, violated)
 }
 
 const fn is_attempt(event: &TraceEvent) -> bool {

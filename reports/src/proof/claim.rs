@@ -127,6 +127,10 @@ fn context<'t>(
     let mut events: Vec<&TraceEvent> = named.into_iter().take(2).filter_map(latest).collect();
     let own = match index.operation(last.event) {
         _ if sides.len() > 1 => None,
+        Some(call) if !statements(index, &call).is_empty() => {
+            events.extend(statements(index, &call));
+            None
+        }
         Some(call) => {
             let is_rival = |event: &&TraceEvent| {
                 matches!(&event.what, EventKind::Invoked { op, operation } if *op != call.op
@@ -146,6 +150,22 @@ fn context<'t>(
     };
     events.extend(own);
     events
+}
+
+/// The reads and writes that an operation without a key concludes, as a commit does; in order.
+fn statements<'t>(index: &Index<'t>, commit: &Call<'t>) -> Vec<&'t TraceEvent> {
+    if key_of(commit.operation).is_some() {
+        return Vec::new();
+    }
+    let own = index.back_from(commit.invoked.id).filter(|event| {
+        event.node == commit.invoked.node && matches!(event.what, EventKind::Finished { .. })
+    });
+    let has_key = |end: &&TraceEvent| {
+        index.operation(end).is_some_and(|call| key_of(call.operation).is_some())
+    };
+    let mut ends: Vec<&TraceEvent> = own.take_while(has_key).collect();
+    ends.reverse();
+    ends
 }
 
 impl<'t> Side<'t> {
@@ -188,14 +208,18 @@ impl<'t> Side<'t> {
 
     /// The witness with which the violation is complete.
     fn last(index: &Index<'t>, event: &'t TraceEvent, violated: &TraceEvent) -> Option<Self> {
-        let EventKind::Violated { why, .. } = &violated.what else { return None };
-        let node = event.node?;
-        let value = words::first_clauses(why);
-        let in_its_words = Self { node, event, value, form: Form::Violation, write: None };
         let is_witness =
             witnesses(violated).contains(&event.id) || index.operation(event).is_some();
         let is_cause = violated.cause == Some(event.id);
-        Some(Self::told(index, event).filter(|_| is_witness || is_cause).unwrap_or(in_its_words))
+        let told = Self::told(index, event).filter(|_| is_witness || is_cause);
+        told.or_else(|| Self::of_violation(event, violated))
+    }
+
+    /// An event with the words of the invariant.
+    pub(super) fn of_violation(event: &'t TraceEvent, violated: &TraceEvent) -> Option<Self> {
+        let EventKind::Violated { why, .. } = &violated.what else { return None };
+        let value = words::first_clauses(why);
+        Some(Self { node: event.node?, event, value, form: Form::Violation, write: None })
     }
 }
 

@@ -2,14 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{CrashCause, EventKind, FaultView, NodeId, TraceEvent};
+use sim_engine::{CrashCause, EventId, EventKind, FaultView, NodeId, TraceEvent};
 
+use super::claim::Side;
 use super::index::Index;
-use super::paths::{Paths, receiver};
+use super::paths::{Paths, is_loss, receiver};
 use crate::story::faults;
 
 /// The most faults in a proof. The latest ones stay.
 const BANDS_MAX: usize = 5;
+/// The most faults that have only touched the paths, besides the crashes of the sides.
+const UNTRIED_MAX: usize = 2;
 
 /// A fault with its duration.
 #[derive(Clone, Debug)]
@@ -30,8 +33,13 @@ impl Band<'_> {
 }
 
 /// Those without which the violation does not occur, and the crashes of the drawn nodes. If no run
-/// has tried that, all that have touched the paths.
-pub(super) fn of<'t>(index: &Index<'t>, paths: &Paths<'t>, violated: &TraceEvent) -> Vec<Band<'t>> {
+/// has tried that, the last ones that have touched the paths.
+pub(super) fn of<'t>(
+    index: &Index<'t>,
+    paths: &Paths<'t>,
+    sides: &[Side<'t>],
+    violated: &TraceEvent,
+) -> Vec<Band<'t>> {
     let nodes = paths.nodes();
     let (Some(first), Some(last)) = (paths.steps.keys().next(), paths.steps.keys().next_back())
     else {
@@ -47,7 +55,22 @@ pub(super) fn of<'t>(index: &Index<'t>, paths: &Paths<'t>, violated: &TraceEvent
         let can_matter = needed.is_empty() || band.is_crash();
         is_needed || (is_meanwhile && can_matter && touches(band, paths, &nodes))
     });
+    if needed.is_empty() {
+        let is_other = |band: &Band<'_>| {
+            !band.is_crash() || sides.iter().all(|side| Some(side.node) != band.began.node)
+        };
+        let others: Vec<EventId> =
+            bands.iter().filter(|band| is_other(band)).map(|band| band.began.id).collect();
+        let earlier = &others[..others.len().saturating_sub(UNTRIED_MAX)];
+        bands.retain(|band| !earlier.contains(&band.began.id));
+    }
     bands.split_off(bands.len().saturating_sub(BANDS_MAX))
+}
+
+/// The first message of each step that drops messages, if the violation needs that step.
+pub(super) fn needed_drops<'t>(index: &Index<'t>, violated: &TraceEvent) -> Vec<&'t TraceEvent> {
+    let needed = faults::needed(index.trace, violated).into_iter();
+    needed.filter(|fault| is_loss(fault) && index.get(fault.id).is_some()).collect()
 }
 
 fn band<'t>(

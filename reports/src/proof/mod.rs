@@ -104,6 +104,9 @@ impl<'t> Proof<'t> {
                 break;
             }
         }
+        for loss in faults::needed_drops(&index, violated) {
+            paths.add_message(&index, loss, None);
+        }
         let on_paths: BTreeSet<EventId> = paths.steps.keys().copied().collect();
         add_leaders(&index, &mut paths);
         // The boxes of these steps say enough.
@@ -111,7 +114,7 @@ impl<'t> Proof<'t> {
             paths.steps.keys().copied().filter(|id| !on_paths.contains(id)).collect();
         // The evidence of an overlap can come later than its begin, but no cause can.
         let at = shows_at(trace, violated).unwrap_or(violated).at;
-        let mut bands = faults::of(&index, &paths, violated);
+        let mut bands = faults::of(&index, &paths, &claim.sides, violated);
         bands.retain(|band| band.began.at <= at);
         for band in bands.iter().filter(|band| band.is_crash()) {
             for step in [Some(band.began), band.ended].into_iter().flatten() {
@@ -159,6 +162,11 @@ impl<'t> Proof<'t> {
     pub(crate) fn lines(&self) -> Vec<Line> {
         let line = |event: &TraceEvent, text: String| (event.id, Line { at: event.at, text });
         let faults = self.bands.iter().map(|band| line(band.began, band.clause.clone()));
+        let drops = faults::needed_drops(&self.index, self.violated).into_iter();
+        let faults = faults.chain(drops.filter_map(|loss| {
+            let told = crate::story::faults::told(self.index.trace, &[loss]).pop()?;
+            Some(line(loss, told.clause))
+        }));
         let sentences = self
             .sentences
             .iter()

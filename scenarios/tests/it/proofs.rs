@@ -124,3 +124,19 @@ fn a_proof_has_all_presets_and_chinese() {
     let texts = texts(&render(&report, &Options::default()).svg);
     assert!(texts.contains("缺陷首次在此生效") && texts.contains("矛盾之处"), "{texts}");
 }
+
+#[test]
+fn a_twin_lacks_a_fault_and_never_a_recovery() {
+    let scenario = Scenario::load("rcl-async-failover-loses-writes@old-master-resumes").unwrap();
+    let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
+    let report = recorded(&prepared, scenario.seed(), String::new());
+    let texts = texts(&render(&report, &Options::default()).svg);
+    assert!(texts.contains("Without the fault at 1000 ms"), "{texts}");
+}
+
+#[test]
+fn a_node_that_answers_in_a_later_step_is_not_silent() {
+    let report = failure("zab-chaos", "zab", 2, "no-call-back", "servers-rejoin");
+    let texts = texts(&render(&report, &Options::default()).svg);
+    assert!(proof::drawn(&report).is_some() && !texts.contains("sends no reply"), "{texts}");
+}

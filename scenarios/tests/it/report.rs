@@ -100,7 +100,8 @@ fn failed_regression_reaches_all_results_of_merge() {
     assert!(output.stdout.ends_with(b"passed, 1 failed, 1 undecided\n"), "{output:?}");
     assert!(output.stderr.starts_with(b"::error title=./bug.json"), "{output:?}");
     assert!(folder.read("all/report.html").contains("Sweep report: 1 failed"));
-    assert!(folder.read("j.xml").contains(r#"failures="2""#));
+    assert!(folder.read("j.xml").contains(r#"failures="1""#));
+    assert!(folder.read("j.xml").contains("<skipped"));
 }
 
 #[test]

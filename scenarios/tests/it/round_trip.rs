@@ -44,9 +44,9 @@ fn each_default_of_the_reference_is_a_setting_that_changes_nothing() {
     for protocol in protocols().map(|entry| entry.name) {
         let text = fs::read_to_string(format!("{ROOT}/templates/{protocol}.json")).unwrap();
         let mut file: Value = text.parse().unwrap();
-        // The groups of `multi-raft` have no default.
+        // The groups and the map of `multi-raft` have no default.
         if let Some(config) = file["systems"][0].get_mut("config").and_then(Value::as_object_mut) {
-            config.retain(|name, _| name == "groups");
+            config.retain(|name, _| name == "groups" || name == "map");
         }
         let plain = Scenario::parse("plain.json", &file.to_string()).unwrap();
         let system = plain.systems()[0];

@@ -201,8 +201,9 @@ fn odown_is_shown_from_the_election_that_it_starts() {
 
 #[test]
 fn a_stale_read_that_a_server_returns_has_no_tick() {
-    let svg = figure("dyn-sloppy-quorum-hinted-handoff@stale-read");
-    assert!(svg.contains("c1: read x → 1") && !svg.contains('✓'));
+    let stale = report("dyn-sloppy-quorum-hinted-handoff@stale-read", None);
+    let whole = Report { detail: reports::figure::Detail::Full, ..stale };
+    assert!(render(&whole, &Options::default()).svg.contains("c1: read x, ! wrong: 1"));
 }
 
 #[test]

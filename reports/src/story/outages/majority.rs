@@ -37,8 +37,10 @@ fn lack_during(walk: &Walk<'_, '_>, part: &Part) -> Option<Part> {
 
 /// The voters, if a node still lacks their majority.
 fn voters_of(wait: &Wait) -> Option<&[NodeId]> {
-    wait.what.values.iter().find_map(|(name, value)| match value {
-        Detail::Nodes(voters) if *name == "voters" && is_open_lack(wait) => Some(voters.as_slice()),
+    wait.what.values.iter().find_map(|(_, value)| match value {
+        Detail::Nodes(voters) if wait.lacks_majority && is_open_lack(wait) => {
+            Some(voters.as_slice())
+        }
         _ => None,
     })
 }

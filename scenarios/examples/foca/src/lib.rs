@@ -4,8 +4,8 @@ use std::num::NonZeroUsize;
 use std::time::Duration;
 
 use foca::{
-    AccumulatingRuntime, Config, Error, Foca, Identity, NoCustomBroadcast, PeriodicParams,
-    PostcardCodec, Timer,
+    AccumulatingRuntime, Codec, Config, Error, Foca, Identity, NoCustomBroadcast,
+    OwnedNotification, PeriodicParams, PostcardCodec, Timer,
 };
 use partitura::cluster::{Context, Server};
 use rand::SeedableRng;
@@ -63,7 +63,11 @@ impl Agent {
         if let Some((due, _)) = self.timers.first() {
             cx.wake_at(*due);
         }
-        while self.runtime.to_notify().is_some() {}
+        while let Some(notification) = self.runtime.to_notify() {
+            if let OwnedNotification::MemberDown(member) = notification {
+                cx.note(format!("declares n{} down", member.server));
+            }
+        }
     }
 }
 
@@ -126,5 +130,21 @@ impl Server for Agent {
             self.foca.handle_timer(timer, &mut self.runtime).expect("timers expire in order");
         }
         self.drive(cx);
+    }
+
+    fn label(data: &Vec<u8>) -> String {
+        let header = Codec::<Id>::decode_header(&mut PostcardCodec, data.as_slice());
+        format!("{:?}", header.expect("agents send valid messages").message)
+    }
+
+    fn record_label(generation: &u64) -> String {
+        format!("generation {generation}")
+    }
+
+    fn state(&self) -> Vec<(&'static str, String)> {
+        let mut peers: Vec<u64> = self.foca.iter_members().map(|peer| peer.id().server).collect();
+        peers.sort_unstable();
+        let generation = self.foca.identity().generation;
+        vec![("generation", generation.to_string()), ("peers", format!("{peers:?}"))]
     }
 }

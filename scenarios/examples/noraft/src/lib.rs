@@ -202,4 +202,25 @@ impl Server for Store {
         let text = format!("{message:?}");
         text.split(' ').next().unwrap_or_default().to_owned()
     }
+
+    fn record_label(record: &Record) -> String {
+        match record {
+            Record::Vote(term, None) => format!("term {}", term.get()),
+            Record::Vote(term, Some(vote)) => format!("term {}, vote n{}", term.get(), vote.get()),
+            Record::Entries(entries, _) => {
+                format!("log to {}", entries.last_position().index.get())
+            }
+        }
+    }
+
+    fn state(&self) -> Vec<(&'static str, String)> {
+        let voters: Vec<u64> = self.node.config().voters.iter().map(|voter| voter.get()).collect();
+        vec![
+            ("role", format!("{:?}", self.node.role())),
+            ("term", self.node.current_term().get().to_string()),
+            ("last index", self.node.log().last_position().index.get().to_string()),
+            ("commit index", self.node.commit_index().get().to_string()),
+            ("voters", format!("{voters:?}")),
+        ]
+    }
 }

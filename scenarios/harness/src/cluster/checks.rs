@@ -108,9 +108,9 @@ impl<S: Server> Invariant<HostNode<S>> for Asserted<S> {
 
     fn look(&mut self, look: &Look<'_, HostNode<S>>) -> Result<(), Violation> {
         let id = server_id(look.node);
-        let roles = &look.config().roles;
+        let config = look.config();
         let world: World<'_, S> =
-            World { at: look.at, nodes: look, roles, occasion: Occasion::Step(id) };
+            World { at: look.at, nodes: look, config, occasion: Occasion::Step(id) };
         let waits_for_sync = world.stepped().is_none() && !world.is_down(id);
         if self.when != When::AfterEachStep || waits_for_sync {
             return Ok(());
@@ -122,9 +122,9 @@ impl<S: Server> Invariant<HostNode<S>> for Asserted<S> {
         if self.when != When::AfterFaults || !self.watch.is_due_unless(recovery, remaining_fault) {
             return Ok(());
         }
-        let roles = &recovery.config().roles;
+        let config = recovery.config();
         let occasion = Occasion::End(recovery.history);
-        let world = World { at: recovery.at, nodes: recovery, roles, occasion };
+        let world = World { at: recovery.at, nodes: recovery, config, occasion };
         self.judge(&world, Some(recovery.event))
     }
 
@@ -136,8 +136,8 @@ impl<S: Server> Invariant<HostNode<S>> for Asserted<S> {
         if self.when != When::AtEnd {
             return Ok(());
         }
-        let roles = &end.config().roles;
-        let world = World { at: end.at, nodes: end, roles, occasion: Occasion::End(end.history) };
+        let config = end.config();
+        let world = World { at: end.at, nodes: end, config, occasion: Occasion::End(end.history) };
         self.judge(&world, None)
     }
 

@@ -38,6 +38,8 @@ pub(super) struct Config {
     /// The role of each server.
     #[serde(skip)]
     pub(super) roles: Vec<&'static str>,
+    #[serde(skip)]
+    pub(super) has_own_operations: bool,
 }
 
 impl Default for Config {
@@ -47,6 +49,7 @@ impl Default for Config {
             client_give_up: Duration::millis(300),
             mutant: None,
             roles: Vec::new(),
+            has_own_operations: false,
         }
     }
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use protocols_kit::{RecoveryInvariant, impairment, liveness, safety, servers};
 use sim_engine::{
-    Duration, Ended, Ending, Invariant, InvariantInfo, Look, NodeId, Operation, Reads, Recovery,
-    Violation,
+    Duration, Ended, Ending, Instant, Invariant, InvariantInfo, Look, NodeId, Operation, Reads,
+    Recovery, Violation,
 };
 
 use super::host::{Config, HostNode};
@@ -83,16 +83,45 @@ impl<S: Server> RecoveryInvariant<HostNode<S>> for ServesAgain {
             };
             ends_of_kind.entry(kind).or_default().extend(record.ended.as_ref());
         }
-        let mut served = 0;
-        for (kind, ends) in ends_of_kind {
-            if ends.iter().any(|ended| !matches!(ended.ending, Ending::Unknown(_))) {
-                served += 1;
-            } else if ends.len() >= ATTEMPTS_MIN {
-                let length = window.length();
+        let length = window.length();
+        let all: Vec<&Ended> = ends_of_kind.values().flatten().copied().collect();
+        let kinds = ends_of_kind.iter().map(|(kind, ends)| (*kind, ends));
+        for (kind, ends) in kinds.chain([("operation", &all)]) {
+            if ends.len() >= ATTEMPTS_MIN && !ends.iter().copied().any(is_served) {
                 let why = format!("no {kind} succeeds at the end of the {length} after the faults");
                 return Err(Violation::new(why, ends.iter().map(|ended| ended.event)));
             }
         }
-        Ok(served)
+        check_any_success(recovery, middle)?;
+        // Too few attempts without a success decide nothing, so they do not count.
+        let served = ends_of_kind.values().filter(|ends| ends.iter().copied().any(is_served));
+        Ok(served.map(|_| 1).sum())
     }
+}
+
+/// A single or a patient client makes few attempts. Some operation must succeed nevertheless.
+fn check_any_success<S: Server>(
+    recovery: &Recovery<'_, HostNode<S>>,
+    middle: Instant,
+) -> Result<(), Violation> {
+    let window = recovery.window;
+    let operations = &recovery.history.operations;
+    let mut ends = operations.iter().filter_map(|record| record.ended.as_ref());
+    if ends.any(|ended| ended.at >= window.since && is_served(ended)) {
+        return Ok(());
+    }
+    // A fault can have lost an earlier request.
+    let attempts = operations.iter().filter(|record| record.invoked_at >= window.since);
+    let failed: Vec<&Ended> = attempts.filter_map(|record| record.ended.as_ref()).collect();
+    // Correct servers, too, can miss attempts while they recover.
+    if failed.iter().all(|ended| ended.at < middle) {
+        return Ok(());
+    }
+    let why = format!("no operation succeeds in the {} after the faults", window.length());
+    Err(Violation::new(why, failed.iter().map(|ended| ended.event)))
+}
+
+/// A refusal is a result, too.
+const fn is_served(ended: &Ended) -> bool {
+    !matches!(ended.ending, Ending::Unknown(_))
 }

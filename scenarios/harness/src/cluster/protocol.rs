@@ -88,6 +88,7 @@ fn build<S: Server>(draft: &Draft<'_>) -> Result<Built, Complaint> {
 fn completed<S: Server>(mut spec: Spec<HostNode<S>>, setup: &Setup<S>) -> Spec<HostNode<S>> {
     spec.config.mutant = spec.mutant;
     spec.config.roles = setup.roles_of_servers();
+    spec.config.has_own_operations = !setup.operations.is_empty();
     // The order is that of the entry. An observer stays last, and a run without checks has none.
     let end = <Hosted<S>>::INVARIANTS.len();
     if spec.invariants.len() >= end {

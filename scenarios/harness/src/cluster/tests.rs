@@ -164,6 +164,13 @@ fn servers_that_never_serve_do_not_pass() {
 }
 
 #[test]
+fn a_single_client_must_be_served_again() {
+    cluster().clients(1).run().unwrap();
+    let failed = Failed::of(&cluster().clients(1).mutant("never-serves").seeds(0..1));
+    assert!(failed.text.contains("`serves-again` was violated"), "{}", failed.text);
+}
+
+#[test]
 fn randomness_outside_the_seed_is_reported() {
     let cluster = cluster().mutant("own-counter");
     let text = report(&cluster, cluster.run());

@@ -8,7 +8,7 @@ use std::time::Duration;
 use sim_engine::{End, Ending, History, Instant, Look, NodeId, Recovery, Reply};
 
 use super::calls::Call;
-use super::host::{Host, HostNode, node_id};
+use super::host::{Config, Host, HostNode, node_id};
 use super::server::Server;
 use super::values::Disk;
 
@@ -16,8 +16,7 @@ use super::values::Disk;
 pub struct World<'a, S> {
     pub(super) at: Instant,
     pub(super) nodes: &'a dyn Nodes<S>,
-    /// The role of each server.
-    pub(super) roles: &'a [&'static str],
+    pub(super) config: &'a Config,
     pub(super) occasion: Occasion<'a>,
 }
 
@@ -44,7 +43,7 @@ impl<S: Server> World<'_, S> {
 
     /// Returns the ids of all servers, from 1.
     pub fn ids(&self) -> RangeInclusive<u64> {
-        1..=u64::try_from(self.roles.len()).unwrap_or(u64::MAX)
+        1..=u64::try_from(self.config.roles.len()).unwrap_or(u64::MAX)
     }
 
     /// Returns the servers that [`server`](Self::server) shows, with their ids.
@@ -68,13 +67,16 @@ impl<S: Server> World<'_, S> {
     /// Returns `true` if a server has crashed and not restarted.
     #[track_caller]
     pub fn is_down(&self, id: u64) -> bool {
-        self.nodes.host(self.node("is_down", id)).is_none()
+        // At the start of a run, the servers boot in the order of their ids.
+        let is_next = matches!(self.occasion, Occasion::Step(stepped) if stepped < id);
+        let has_not_booted = is_next && self.at == Instant::ZERO;
+        self.nodes.host(self.node("is_down", id)).is_none() && !has_not_booted
     }
 
     /// Returns the [role](super::Cluster::role) of a server.
     #[track_caller]
     pub fn role(&self, id: u64) -> &'static str {
-        self.roles[self.node("role", id).index()]
+        self.config.roles[self.node("role", id).index()]
     }
 
     /// Returns the durable records of a server, also of one that is down.
@@ -88,12 +90,13 @@ impl<S: Server> World<'_, S> {
     ///
     /// # Panics
     ///
-    /// In a check after each step.
+    /// In a check after each step, and in a test without operations of its own.
     #[track_caller]
     pub fn replies(&self) -> Vec<(Call, &Reply)> {
         let Occasion::End(history) = self.occasion else {
             panic!("`World::replies` requires `Cluster::at_end` or `Cluster::after_faults`")
         };
+        assert!(self.config.has_own_operations, "`World::replies` requires `Cluster::operation`");
         let replies = history.operations.iter().filter_map(|record| {
             let Ending::Ok(reply) = &record.ended.as_ref()?.ending else { return None };
             Some((Call::of(&record.operation)?, reply))
@@ -109,7 +112,7 @@ impl<S: Server> World<'_, S> {
 
     #[track_caller]
     fn node(&self, method: &str, id: u64) -> NodeId {
-        let last = self.roles.len();
+        let last = self.config.roles.len();
         assert!(self.ids().contains(&id), "`World::{method}`: the ids are 1 to {last}; found {id}");
         node_id(id)
     }

@@ -164,7 +164,9 @@ impl Failure {
     /// not: steps with a time are executed before all other events of that time.
     fn pinned(&self, ready: &Ready) -> Option<Self> {
         let trace = run(&ready.prepared, ready.seed, Recording::Everything).trace;
-        Self { run: pinned(&self.run, &trace), ..self.clone() }.finished()
+        // A test promises its actions to each server that is up. Minimizing must not split them.
+        let kept: &[&str] = if self.registry.has_own_draws() { &["admin"] } else { &[] };
+        Self { run: pinned(&self.run, &trace, kept), ..self.clone() }.finished()
     }
 
     /// The failure as it is written: with its digest, and with time after the violation. `None` if

@@ -15,8 +15,9 @@ const SELECTORS: [&str; 6] = ["groups", "node", "nodes", "client", "from", "to"]
 const REMOVED: [&str; 6] = ["when", "after", "repeat", "bind", "say", "at"];
 
 /// The concrete scenario with its steps as executed in `trace`. Steps that were not executed or
-/// matched no node are removed; selectors that cannot be replaced stay.
-pub(crate) fn pinned(run: &Value, trace: &Trace) -> Value {
+/// matched no node are removed; selectors that cannot be replaced stay, as do those of the `kept`
+/// kinds of actions.
+pub(crate) fn pinned(run: &Value, trace: &Trace, kept: &[&str]) -> Value {
     let empty = Vec::new();
     let steps = run["steps"].as_array().unwrap_or(&empty);
     let mut pinned = Vec::new();
@@ -26,7 +27,10 @@ pub(crate) fn pinned(run: &Value, trace: &Trace) -> Value {
             continue;
         };
         let name = |id: NodeId| trace.node_list.name(id).to_owned();
-        pinned.extend(pin_step(step, event.at, say.as_deref(), &mut Matches::new(meant, &name)));
+        let is_kept = kept.iter().any(|kind| step["do"].get(*kind).is_some());
+        let replaced: &[SelectorMatch] = if is_kept { &[] } else { meant };
+        let mut matches = Matches::new(replaced, &name);
+        pinned.extend(pin_step(step, event.at, say.as_deref(), &mut matches));
     }
     let mut run = run.clone();
     run["steps"] = Value::Array(pinned);
@@ -136,7 +140,7 @@ mod tests {
         let prepared = prepare(&scenario, "raft", None).unwrap();
         let before = concrete(&scenario, &prepared, scenario.seed()).unwrap();
         let trace = run(&prepared, scenario.seed(), Recording::Everything).trace;
-        let after = pinned(&before, &trace);
+        let after = pinned(&before, &trace, &[]);
         (after["steps"].as_array().unwrap().clone(), after)
     }
 

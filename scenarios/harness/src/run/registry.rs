@@ -62,6 +62,11 @@ impl Registry {
         Self { own_draws: Some(draws), ..self }
     }
 
+    /// Returns `true` if a test draws the commands of its scenarios.
+    pub(crate) const fn has_own_draws(&self) -> bool {
+        self.own_draws.is_some()
+    }
+
     /// All protocols, in the order in which they were added.
     pub fn protocols(&self) -> &[Entry] {
         &self.protocols

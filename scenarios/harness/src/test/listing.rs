@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use sim_engine::{EventId, EventKind, NodeId, Row, Trace, TraceEvent, ViolationRecord};
+use sim_engine::{EventId, EventKind, Meaning, NodeId, Row, Trace, TraceEvent, ViolationRecord};
 
 use super::inspection::{DiskCopy, abridged};
 use crate::document::Problem;
@@ -176,8 +176,19 @@ impl<'t> Listing<'t> {
                 format!("{}; writes lost: {lost}", words?)
             }
             EventKind::StateChanged(_) => format!("becomes {}", words?),
-            EventKind::Step { did, .. } => did.clone(),
+            EventKind::Step { did, .. } => self.command(event).unwrap_or_else(|| did.clone()),
             _ => words?.clone(),
+        })
+    }
+
+    /// The action of an operator, with the servers that get it.
+    fn command(&self, event: &TraceEvent) -> Option<String> {
+        self.trace.meanings(event).iter().find_map(|meaning| {
+            let Meaning::Commands { nodes, command } = meaning else { return None };
+            let names: Vec<&str> = nodes.iter().map(|id| self.trace.node_list.name(*id)).collect();
+            let receivers =
+                if names.is_empty() { "no server".to_owned() } else { names.join(", ") };
+            Some(format!("action `{command}` at {receivers}"))
         })
     }
 

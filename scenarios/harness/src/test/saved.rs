@@ -1,6 +1,7 @@
 //! A failure as a test prints it, and its replay.
 
-use std::fmt::Write;
+use std::fmt::Write as _;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use reports::sweep::Judgment;
@@ -14,7 +15,7 @@ use super::{Test, note, test_command};
 use crate::document::Problem;
 use crate::failure::{Failure, REPLAY, Shrunk, replay_command};
 use crate::file::words::{action, lasting, when};
-use crate::run::{Run, run};
+use crate::run::{Run, prepare, run};
 
 /// The most steps and operations that are printed.
 const LINES_MAX: usize = 40;
@@ -38,13 +39,22 @@ impl Test {
     pub(super) fn replay_on_request(&self) -> Option<Result<(), TestError>> {
         let path = variable(REPLAY)?;
         match Failure::load(&self.scenario.registry, &path) {
-            Ok(failure) => {
-                let is_own = failure.scenario == self.scenario.label()
-                    && self.mutant.as_deref().is_none_or(|own| failure.mutant() == Some(own));
-                is_own.then(|| replay(failure, Path::new(&path)))
-            }
+            Ok(failure) => self.is_own(&failure).then(|| replay(failure, Path::new(&path))),
             Err(problem) => Some(Err(problem.into())),
         }
+    }
+
+    /// The clusters of one test function have the same name, so that alone does not decide.
+    fn is_own(&self, failure: &Failure) -> bool {
+        if failure.scenario != self.scenario.label() {
+            return false;
+        }
+        // The scenario can have a mutant, too.
+        let Ok(own) = prepare(&self.scenario, &failure.system, self.mutant.as_deref()) else {
+            return false;
+        };
+        let has_invariant = own.invariants.iter().any(|info| info.name == failure.invariant);
+        has_invariant && own.mutant.map(|mutant| mutant.0) == failure.mutant()
     }
 }
 
@@ -63,20 +73,25 @@ fn replay(mut failure: Failure, path: &Path) -> Result<(), TestError> {
     let selected = variable(SHOW).map(|selection| listing.selected(&selection)).transpose()?;
     let Some((invariant, violation)) = failure.any_violation(&ready, outcome) else {
         if let Some(steps) = selected {
-            note(REPLAY, &steps);
+            show(&steps);
         }
         note(REPLAY, "this run violates no invariant; no seed was run");
         return Ok(());
     };
-    let steps = selected.unwrap_or_else(|| listing.until(&violation));
+    show(&selected.unwrap_or_else(|| listing.until(&violation)));
     invariant.clone_into(&mut failure.invariant);
     failure.at = violation.at.to_string();
     failure.why = violation.why;
     let mut results = Results::default();
     results.add(Judgment::NotMet, vec![format!("{} fails again", path.display())]);
-    let text = format!("{steps}\n\n{}", described(&failure, path)?);
+    let text = described(&failure, path)?;
     results.add_failure(Ok(Saved { text, path: path.to_owned() }));
     results.verdict()
+}
+
+/// `cargo test` would hide an `eprintln!` of a test that expects its error, and so passes.
+fn show(steps: &str) {
+    let _unreportable = writeln!(std::io::stderr(), "{steps}");
 }
 
 fn described(failure: &Failure, path: &Path) -> Result<String, Problem> {

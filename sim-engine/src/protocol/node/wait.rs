@@ -29,6 +29,8 @@ pub struct Wait {
     pub embedded_setting: Option<(&'static str, String)>,
     /// How long it has lasted; `None` for the time of the timer that has just fired.
     pub length: Option<Duration>,
+    /// True if the node lacks a majority of the first list of nodes in its clause.
+    pub lacks_majority: bool,
 }
 
 /// How a [`Wait`] ends.
@@ -51,7 +53,14 @@ pub enum WaitKind {
 impl Wait {
     /// Returns a wait that no setting decides.
     pub const fn new(kind: WaitKind, what: Caption) -> Self {
-        Self { kind, what, setting: None, embedded_setting: None, length: None }
+        Self {
+            kind,
+            what,
+            setting: None,
+            embedded_setting: None,
+            length: None,
+            lacks_majority: false,
+        }
     }
 
     /// Names its setting.

@@ -6,7 +6,7 @@ use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::*;
-use crate::cluster::{Cluster, Context, Key, Operation, Reply, Request, TestError};
+use crate::cluster::{Call, Cluster, Context, Key, Operation, Reply, Request, TestError};
 use crate::failure::{REPLAY, replay};
 use crate::fake;
 use crate::sweep::Workers;
@@ -54,6 +54,10 @@ impl Server for Primary {
             }
             _ => unreachable!("the workload has reads and writes"),
         }
+    }
+
+    fn on_action(&mut self, cx: &mut Context<Self>, _: Call) {
+        assert!(!cx.is_mutant("refuses-actions"), "an unwanted action");
     }
 
     fn state(&self) -> Vec<(&'static str, String)> {
@@ -116,6 +120,19 @@ fn a_replay_shows_messages_states_and_disks() -> Result<(), TestError> {
     assert_has(&problem.to_string(), &["PARTITURA_REPLAY=", "cargo test", "--exact"]);
     std::fs::remove_dir_all(file.parent().unwrap()).unwrap();
     Ok(())
+}
+
+#[test]
+fn a_replay_finds_its_cluster_and_lists_its_steps_without_the_error() {
+    let acting = cluster("refuses-actions").clients(0).action("drain", |_| 7);
+    let is_replay = std::env::var_os(REPLAY).is_some();
+    Cluster::<Primary>::new(2).clients(0).seeds(0..1).run().unwrap();
+    let Err(TestError::Failed { failures, .. }) = acting.run() else { panic!("no failure") };
+    assert!(!is_replay, "the replay has ended");
+    let text = replayed(&failures[0], "");
+    assert_has(&text, &["action `drain 7` at n", "the replay has ended"]);
+    assert_eq!(text.matches("up to the violation").count(), 1, "{text}");
+    std::fs::remove_dir_all(failures[0].parent().unwrap()).unwrap();
 }
 
 #[test]

@@ -104,6 +104,7 @@ fn actions_are_minimized_and_replayed_like_faults() {
     });
     let failed = Failed::of(&alarms);
     assert_eq!(failed.count("steps"), 2, "{}", failed.text);
+    assert_eq!(failed.text.matches("server: admin command").count(), 2, "{}", failed.text);
     let replayed = alarms.regressions(folder()).unwrap_err().to_string();
     assert!(replayed.contains("`silent` is violated again"), "{replayed}");
 }
@@ -154,6 +155,7 @@ fn a_wrong_use_in_a_run_names_the_call() {
         ("`Server::on_synced`", alarms().mutant("start-sync")),
         ("`Server::on_request`", alarms().clients(1)),
         ("`Call::argument`", alarms().action("arm", |_| "all")),
+        ("`Cluster::operation`", alarms().at_end("replied", |world| drop(world.replies()))),
         ("`World::is_down`", alarms().at_end("n3-is-up", |world| assert!(!world.is_down(3)))),
     ];
     for (call, cluster) in wrong {
