@@ -6,7 +6,7 @@ use sim_engine::{CrashCause, EventId, EventKind, FaultView, NodeId, TraceEvent};
 
 use super::claim::Side;
 use super::index::Index;
-use super::paths::{Paths, is_loss, receiver};
+use super::paths::{Paths, receiver};
 use crate::story::faults;
 
 /// The most faults in a proof. The latest ones stay.
@@ -67,10 +67,14 @@ pub(super) fn of<'t>(
     bands.split_off(bands.len().saturating_sub(BANDS_MAX))
 }
 
-/// The first message of each step that drops messages, if the violation needs that step.
-pub(super) fn needed_drops<'t>(index: &Index<'t>, violated: &TraceEvent) -> Vec<&'t TraceEvent> {
+/// What a violation needs besides its bands: ends of faults, and the first message of each step
+/// that drops messages.
+pub(super) fn further<'t>(index: &Index<'t>, violated: &TraceEvent) -> Vec<&'t TraceEvent> {
     let needed = faults::needed(index.trace, violated).into_iter();
-    needed.filter(|fault| is_loss(fault) && index.get(fault.id).is_some()).collect()
+    let has_no_band = |fault: &&TraceEvent| {
+        matches!(fault.what, EventKind::Dropped { .. } | EventKind::FaultEnded { .. })
+    };
+    needed.filter(has_no_band).filter(|fault| index.get(fault.id).is_some()).collect()
 }
 
 fn band<'t>(

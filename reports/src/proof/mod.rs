@@ -35,7 +35,7 @@ use claim::{Claim, Form, Side};
 use experiments::Twin;
 use faults::Band;
 use index::Index;
-use paths::{Depth, Paths};
+use paths::{Depth, Paths, is_loss};
 use sentences::Sentence;
 
 /// A proof has the first of these depths at which it stays within the two limits below.
@@ -104,7 +104,7 @@ impl<'t> Proof<'t> {
                 break;
             }
         }
-        for loss in faults::needed_drops(&index, violated) {
+        for loss in faults::further(&index, violated).into_iter().filter(|event| is_loss(event)) {
             paths.add_message(&index, loss, None);
         }
         let on_paths: BTreeSet<EventId> = paths.steps.keys().copied().collect();
@@ -162,10 +162,10 @@ impl<'t> Proof<'t> {
     pub(crate) fn lines(&self) -> Vec<Line> {
         let line = |event: &TraceEvent, text: String| (event.id, Line { at: event.at, text });
         let faults = self.bands.iter().map(|band| line(band.began, band.clause.clone()));
-        let drops = faults::needed_drops(&self.index, self.violated).into_iter();
-        let faults = faults.chain(drops.filter_map(|loss| {
-            let told = crate::story::faults::told(self.index.trace, &[loss]).pop()?;
-            Some(line(loss, told.clause))
+        let further = faults::further(&self.index, self.violated).into_iter();
+        let faults = faults.chain(further.filter_map(|event| {
+            let told = crate::story::faults::told(self.index.trace, &[event]).pop()?;
+            Some(line(event, told.clause))
         }));
         let sentences = self
             .sentences

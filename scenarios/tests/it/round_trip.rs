@@ -50,10 +50,13 @@ fn each_default_of_the_reference_is_a_setting_that_changes_nothing() {
         }
         let plain = Scenario::parse("plain.json", &file.to_string()).unwrap();
         let system = plain.systems()[0];
-        let expected = digest(&plain, system, 1).unwrap();
         let defaults = defaults(protocol);
         assert!(!defaults.is_empty(), "{protocol}");
         for (name, default) in defaults {
+            // A member brings its section into being, such as the script that keepalived tracks.
+            let section = name.split_once('.').map(|(section, _)| format!("config.{section}={{}}"));
+            let with_section = plain.clone().with_sets(&Vec::from_iter(section)).unwrap();
+            let expected = digest(&with_section, system, 1).unwrap();
             // Each further change reads the earlier ones again.
             let sets = [format!("config.{name}={default}"), "seed=1".to_owned()];
             let found = plain.clone().with_sets(&sets).and_then(|set| digest(&set, system, 1));
