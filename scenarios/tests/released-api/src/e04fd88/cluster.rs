@@ -26,6 +26,7 @@ impl Server for Least {
 }
 
 /// Implements everything. It is neither `Clone`, `Debug` nor `Send`.
+#[expect(clippy::disallowed_types, reason = "the field makes the server not `Send`")]
 pub struct Store {
     pub records: std::rc::Rc<Vec<(Key, i64)>>,
 }
