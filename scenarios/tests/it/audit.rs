@@ -286,7 +286,9 @@ fn a_refusal_names_its_cause_within_100_columns() {
     ] {
         let (code, _, notes) = folder("s.conf", content).texts("audit s.conf");
         assert!(code == 2 && notes.contains(cause), "{notes}");
-        assert!(notes.lines().all(|line| line.chars().count() <= 100), "{notes}");
+        // An unoptimized build first prints a note with the path of the checkout.
+        let (_, refusal) = notes.split_at(notes.find("error: ").unwrap());
+        assert!(refusal.lines().all(|line| line.chars().count() <= 100), "{notes}");
     }
 }
 
