@@ -11,6 +11,7 @@ use std::sync::Arc;
 use openraft::error::{ClientWriteError, RaftError};
 use openraft::{Config, EmptyNode, ServerState, SnapshotPolicy};
 use partitura_tokio::{Key, Node, Operation, Reply, Request};
+use tokio::sync::mpsc;
 
 use network::Network;
 pub use storage::Record;
@@ -33,12 +34,14 @@ pub async fn server(node: Node) -> Result<(), Box<dyn Error + Send + Sync>> {
     };
     let config = Arc::new(config.validate()?);
     let storage = Storage::recover(&node);
-    let network = Network(node.clone());
+    let (higher_votes, met_votes) = mpsc::unbounded_channel();
+    let network = Network { node: node.clone(), higher_votes };
     let raft = Raft::new(node.id(), config, network, storage.clone(), storage.clone()).await?;
     if !raft.is_initialized().await? {
         raft.initialize(BTreeSet::from_iter(node.servers())).await?;
     }
     network::serve(&node, &raft);
+    tokio::spawn(network::step_down(raft.clone(), met_votes));
     tokio::spawn(watch(node.clone(), raft.clone()));
     loop {
         let request = node.request().await;

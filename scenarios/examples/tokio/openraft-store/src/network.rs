@@ -1,4 +1,6 @@
 //! The three calls of Raft.
+//!
+//! [`Peer::divert`] avoids a bug of `openraft` 0.9.26. Its mutant leaves it out.
 
 use std::error::Error;
 use std::fmt::Debug;
@@ -12,8 +14,9 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest, InstallSnapshotResponse,
     VoteRequest, VoteResponse,
 };
-use openraft::{EmptyNode, RaftNetwork, RaftNetworkFactory};
+use openraft::{AnyError, EmptyNode, LogId, RaftNetwork, RaftNetworkFactory, Vote};
 use partitura_tokio::{Method, Node};
+use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 use tokio::time::timeout;
 
 use crate::{Raft, Types};
@@ -55,22 +58,46 @@ pub fn serve(node: &Node, raft: &Raft) {
     });
 }
 
-pub struct Network(pub Node);
+/// Makes Raft accept the higher votes that its calls have met, by asking for its vote.
+pub async fn step_down(raft: Raft, mut higher_votes: UnboundedReceiver<Vote<u64>>) {
+    while let Some(vote) = higher_votes.recv().await {
+        // Raft accepts a higher vote in an answer whatever the logs are, so this log must not lose.
+        let longest_log = LogId::new(vote.leader_id, u64::MAX);
+        // A leader refuses in its first moments. Its next heartbeat meets the vote again.
+        drop(raft.vote(VoteRequest::new(vote, Some(longest_log))).await);
+    }
+}
+
+pub struct Network {
+    pub node: Node,
+    pub higher_votes: UnboundedSender<Vote<u64>>,
+}
 
 impl RaftNetworkFactory<Types> for Network {
     type Network = Peer;
 
     async fn new_client(&mut self, id: u64, _: &EmptyNode) -> Peer {
-        Peer { node: self.0.clone(), id }
+        Peer { node: self.node.clone(), id, higher_votes: self.higher_votes.clone() }
     }
 }
 
 pub struct Peer {
     node: Node,
     id: u64,
+    higher_votes: UnboundedSender<Vote<u64>>,
 }
 
 impl Peer {
+    /// Sends a higher vote to [`step_down`], and fails the call. A replication task that saw the
+    /// vote would end, and a leader that gives a snapshot to an ended task stops.
+    fn divert(&self, higher: Vote<u64>) -> Result<(), NetworkError> {
+        if self.node.is_mutant("higher-vote-ends-replication") {
+            return Ok(());
+        }
+        self.higher_votes.send(higher).expect("`step_down` runs as long as the server");
+        Err(NetworkError::new(&AnyError::error("the peer has a higher vote")))
+    }
+
     async fn call<Q, T, E>(
         &self,
         method: Method<Q, Answer<T, E>>,
@@ -94,7 +121,11 @@ impl RaftNetwork<Types> for Peer {
         request: AppendEntriesRequest<Types>,
         option: RPCOption,
     ) -> Outcome<AppendEntriesResponse<u64>> {
-        self.call(APPEND, request, option).await
+        let response = self.call(APPEND, request, option).await?;
+        if let AppendEntriesResponse::HigherVote(higher) = response {
+            self.divert(higher)?;
+        }
+        Ok(response)
     }
 
     async fn vote(
@@ -110,7 +141,12 @@ impl RaftNetwork<Types> for Peer {
         request: InstallSnapshotRequest<Types>,
         option: RPCOption,
     ) -> Outcome<InstallSnapshotResponse<u64>, InstallSnapshotError> {
-        self.call(INSTALL, request, option).await
+        let own_vote = request.vote;
+        let response = self.call(INSTALL, request, option).await?;
+        if response.vote > own_vote {
+            self.divert(response.vote)?;
+        }
+        Ok(response)
     }
 
     fn backoff(&self) -> Backoff {

@@ -1,5 +1,5 @@
-//! The store survives random faults. Without either of its precautions, the same faults reveal a
-//! bug of `openraft` 0.9.26. A third bug needs about a thousand seeds.
+//! The store survives random faults. Without one of its three precautions, the same faults reveal
+//! a bug of `openraft` 0.9.26.
 
 use partitura_tokio::{Cluster, Process, TestError};
 
@@ -14,12 +14,19 @@ fn the_store_is_clean() -> Result<(), TestError> {
     cluster().run()
 }
 
+#[test]
+#[ignore = "it takes minutes"]
+fn the_store_is_clean_for_ten_thousand_seeds() -> Result<(), TestError> {
+    cluster().seeds(0..10_000).run()
+}
+
 /// A replication task ends when it sees a higher vote. If the leader, behind a slow disk, sends it
-/// a snapshot before it reads that news, it stops. The store has no precaution against this.
+/// a snapshot before it reads that news, it stops. About one seed in a thousand shows this.
 #[test]
 #[ignore = "it takes minutes"]
 fn known_failure_a_deposed_leader_stops_when_it_sends_a_snapshot() {
-    let error = cluster().seeds(0..10_000).run().expect_err("the bug must be found");
+    let result = cluster().mutant("higher-vote-ends-replication").seeds(0..5_000).run();
+    let error = result.expect_err("the bug must be found");
     println!("{error}");
     assert!(error.to_string().contains("replication channel closed"), "{error}");
 }
