@@ -156,8 +156,11 @@ impl Invariant<PaxosNode> for LearnersCatchUp {
 impl RecoveringService for Server {
     fn suspension(recovery: &Recovery<'_>) -> Option<String> {
         let timing = Timing::of(recovery);
+        let proposers = recovered(recovery, PaxosRole::proposes);
+        let backlog = proposers.map(|(_, server)| server.own_values()).max().unwrap_or(0);
+        let reply = timing.reply() + timing.proposals(backlog);
         missing_quorum(recovery)
             .or_else(|| timing.obstacle())
-            .or_else(|| too_slow("a reply", timing.reply(), reply_limit(recovery)))
+            .or_else(|| too_slow("a reply", reply, reply_limit(recovery)))
     }
 }

@@ -93,6 +93,11 @@ impl<'a> Timing<'a> {
         config.ballot_timeout().max.times(3) + config.client_retry.times(2) + self.round().times(4)
     }
 
+    /// The time for which waiting values delay a request. A window of them takes one round.
+    pub(super) fn proposals(&self, values: u64) -> Duration {
+        self.round().times(values / u64::from(self.config.window.max(1)))
+    }
+
     /// The time that a recovery needs, or why there is none.
     pub(in crate::paxos) fn recovery_time(&self) -> Result<Duration, &'static str> {
         if self.obstacle().is_some() {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use sim_engine::{NodeId, Role};
 
 use super::{BATCH, Cx, Out, Phase, Server, broadcast};
+use crate::kit::to_u64;
 use crate::kit::{Answer, Request};
 use crate::paxos::facts::Fact;
 use crate::paxos::message::{Alarm, Message};
@@ -46,6 +47,11 @@ impl Server {
         {
             self.propose(cx, Proposal { slot, ballot: self.disk.tried, value }, out);
         }
+    }
+
+    /// The number of waiting values that are no commands of clients.
+    pub(in crate::paxos) fn own_values(&self) -> u64 {
+        to_u64(self.queue.iter().filter(|value| !matches!(value, Value::Command(_))).count())
     }
 
     /// Reads take a slot, too: a preempted leader must not answer from its own state.

@@ -1,14 +1,14 @@
 //! The invariants.
 
 mod causes;
+mod convergence;
 mod transcript;
 
 use std::collections::BTreeMap;
 
 use history_checkers::Model;
 use sim_engine::{
-    Duration, Ended, Ending, EventId, Invariant, InvariantInfo, InvariantKind, Key, Look, NodeId,
-    Operation, Recovery, Violation,
+    EventId, Invariant, InvariantInfo, InvariantKind, Key, Look, NodeId, Recovery, Violation,
 };
 
 use super::QuorumNode;
@@ -19,11 +19,12 @@ use super::state::{Registers, Version};
 use crate::kit::time_bounds::{Delays, Replies};
 use crate::kit::{
     Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, REGULARITY, REQUESTS_ANSWERED,
-    RecoveringService, RecoveryInvariant, RegularHistory, RequestsAnswered, copyable,
-    copyable_fact, copyable_recovery, impairment, to_u64,
+    RecoveringService, RegularHistory, RequestsAnswered, copyable, copyable_fact,
+    copyable_recovery, impairment, to_u64,
 };
 use crate::quorum::server::Replica;
 use causes::{Binding, WithCauses};
+pub use convergence::Convergence;
 
 /// The description of [`Convergence`].
 pub(super) const CONVERGENCE: InvariantInfo = InvariantInfo {
@@ -137,65 +138,6 @@ impl RecoveringService for Replica {
         let replies = replies(recovery.config(), Delays::usual(recovery));
         impairment(recovery, &core).or_else(|| replies.suspension(recovery))
     }
-}
-
-/// Read repair brings all replicas up to date.
-#[derive(Clone, Debug, Default)]
-pub struct Convergence {
-    /// The latest version of each register on the disks when the recovery began.
-    latest: BTreeMap<Key, Version>,
-}
-
-impl RecoveryInvariant<QuorumNode> for Convergence {
-    const NAME: &'static str = CONVERGENCE.name;
-
-    fn suspension(recovery: &Recovery<'_, QuorumNode>) -> Option<String> {
-        // A read repairs only with the version that it returns.
-        let quorums = recovery.config().quorums(to_u64(replicas(recovery.node_list()).count()));
-        if recovery.config().read_repair && quorums.write + quorums.read <= quorums.replicas {
-            return Some("reads can miss the latest version, because W + R ≤ N".to_owned());
-        }
-        Replica::suspension(recovery)
-    }
-
-    fn begin(&mut self, recovery: &Recovery<'_, QuorumNode>) {
-        self.latest.clear();
-        for register in recovered(recovery).into_iter().flat_map(|id| recovery.durable(id).iter()) {
-            let latest = self.latest.entry(register.key).or_default();
-            *latest = register.record.version.max(*latest);
-        }
-    }
-
-    fn check(&self, recovery: &Recovery<'_, QuorumNode>) -> Result<u64, Violation> {
-        if !recovery.config().read_repair {
-            return Ok(0);
-        }
-        let mut exercised = 0;
-        for (key, latest) in self.latest.iter().filter(|(key, _)| was_read(recovery, **key)) {
-            exercised += 1;
-            let is_behind = |id: &NodeId| recovery.durable(*id).get(*key).version < *latest;
-            if let Some(id) = recovered(recovery).into_iter().find(is_behind) {
-                let name = recovery.node_list().name(id);
-                let why = format!("{name} has an older version of {key} than before the recovery");
-                return Err(Violation::new(why, [recovery.event]));
-            }
-        }
-        Ok(exercised)
-    }
-}
-
-/// Returns `true` if a read began and ended in the first half of the recovery, which leaves time
-/// for repairs.
-fn was_read(recovery: &Recovery<'_, QuorumNode>, key: Key) -> bool {
-    let since = recovery.window.since;
-    let until = recovery.window.until;
-    let half = since + Duration::nanos(until.since(since).as_nanos() / 2);
-    let is_ok = |ended: &Ended| ended.at <= half && matches!(ended.ending, Ending::Ok(_));
-    recovery.history.operations.iter().any(|record| {
-        record.operation == Operation::Read { key }
-            && record.invoked_at >= since
-            && record.ended.as_ref().is_some_and(is_ok)
-    })
 }
 
 fn recovered(recovery: &Recovery<'_, QuorumNode>) -> Vec<NodeId> {
