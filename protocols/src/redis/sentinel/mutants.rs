@@ -22,6 +22,8 @@ pub const LARGEST_RUN_ID: Mutant = Mutant("largest-run-id");
 pub const PROMOTE_PRIORITY_0: Mutant = Mutant("promote-priority-0");
 /// A replica that lost its master long ago can be selected.
 pub const PROMOTE_STALE: Mutant = Mutant("promote-stale");
+/// Only a replica that is still linked to its master can be selected.
+pub(super) const REQUIRE_LINK: Mutant = Mutant("require-link");
 /// A Sentinel accepts a configuration with an old epoch.
 pub const ACCEPT_OLD_CONFIG: Mutant = Mutant("accept-old-config");
 /// The new master is announced when it is selected.
@@ -103,6 +105,11 @@ pub const ALL: &[MutantInfo] = &[
     bug(
         PROMOTE_STALE,
         "a replica that lost its master long ago can be promoted",
+        &["replica-selection"],
+    ),
+    bug(
+        REQUIRE_LINK,
+        "only a replica that is still linked to the failed master can be promoted",
         &["replica-selection"],
     ),
     bug(

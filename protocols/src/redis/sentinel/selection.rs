@@ -6,7 +6,9 @@ use sim_engine::{Duration, NodeId};
 
 use super::Sentinel;
 use super::instance::Monitored;
-use super::mutants::{LARGEST_RUN_ID, OFFSET_FIRST, PROMOTE_PRIORITY_0, PROMOTE_STALE};
+use super::mutants::{
+    LARGEST_RUN_ID, OFFSET_FIRST, PROMOTE_PRIORITY_0, PROMOTE_STALE, REQUIRE_LINK,
+};
 use crate::redis::obstacles::Obstacle;
 use crate::redis::{Cx, Out};
 
@@ -66,6 +68,8 @@ impl Sentinel {
             Some("has sent no recent INFO")
         } else if is_stale && !cx.mutant(PROMOTE_STALE) {
             Some(STALE)
+        } else if cx.mutant(REQUIRE_LINK) && info.link_down_for.is_some() {
+            Some("is down")
         } else {
             None
         }

@@ -9,7 +9,7 @@ use super::elections::VOTES_KEPT;
 use super::evidence::header;
 use super::recovery::views;
 use crate::kit::{RecoveryWatch, too_slow};
-use crate::redis::cluster::facts::ClusterFact::{ElectionWon, ReplicaMigration};
+use crate::redis::cluster::facts::ClusterFact::{ElectionWon, EpochCollision, ReplicaMigration};
 use crate::redis::cluster::node::Member;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::slot;
@@ -86,7 +86,7 @@ pub(super) struct Settled<C> {
     epochs: BorrowedEpochs,
     /// The last failover or migration of a replica.
     changed_at: Option<Instant>,
-    /// How often each node has won with each epoch.
+    /// How often each node has won with each epoch. A collision passes the count to the new epoch.
     wins: VecMap<(NodeId, u32), u32>,
     /// Why the last recovery was not judged, although its conditions were met.
     unsettled: Option<String>,
@@ -99,9 +99,7 @@ impl<C: Condition> Settled<C> {
     fn has_old_winner(&self, recovery: &Recovery<'_, RedisNode>) -> bool {
         let views = views(recovery);
         views.iter().any(|(id, node)| {
-            // Its last election. A collision can have raised its epoch since.
-            let own = self.wins.iter().filter(|((winner, _), _)| winner == id);
-            let wins = own.max_by_key(|((_, epoch), _)| *epoch).map(|(_, wins)| wins);
+            let wins = self.wins.get(&(*id, node.conf().config_epoch(*id)));
             let slots = node.conf().map.slots(*id);
             let is_disputed = views.values().any(|other| other.conf().map.slots(*id) != slots);
             node.master().is_none() && wins.is_some_and(|wins| *wins > 1) && is_disputed
@@ -150,8 +148,16 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
             self.changed_at = Some(look.at);
         }
         for (_, fact) in look.facts() {
-            if let Fact::Cluster(ElectionWon { epoch, .. }) = fact {
-                *self.wins.entry((look.node, *epoch)).or_default() += 1;
+            match fact {
+                Fact::Cluster(ElectionWon { epoch, .. }) => {
+                    *self.wins.entry((look.node, *epoch)).or_default() += 1;
+                }
+                Fact::Cluster(EpochCollision { old, epoch, .. }) => {
+                    if let Some(wins) = self.wins.get(&(look.node, *old)).copied() {
+                        self.wins.insert((look.node, *epoch), wins);
+                    }
+                }
+                _ => {}
             }
         }
         Ok(())

@@ -36,6 +36,7 @@ pub struct FailedMasterReplaced {
     /// Why a Sentinel found no replica at its last attempt.
     exclusions: VecMap<NodeId, String>,
     /// True if an attempt has found no replica, and none has been promoted since.
+    /// `replica-selection` checks such a report.
     lacks_replica: bool,
     failovers: Failovers,
     reverted: Reverted,
@@ -192,7 +193,7 @@ fn obstacle(sentinel: &Sentinel, config: &RedisConfig, exclusions: Option<&Strin
     let phase = sentinel.failover().phase;
     if sentinel.tilt_since.is_some() {
         "a Sentinel decides nothing for 30 s after a pause or a jump of its clock".to_owned()
-    } else if phase > Phase::WaitStart {
+    } else if phase > Phase::SelectSlave {
         "a Sentinel is elected, but no replica has reported role:master to it yet".to_owned()
     } else if !sentinel.master().is_down() {
         "it replies LOADING, which counts as a valid reply".to_owned()
@@ -204,6 +205,8 @@ fn obstacle(sentinel: &Sentinel, config: &RedisConfig, exclusions: Option<&Strin
         format!("{reachable} of {known} known Sentinels {are} reachable, {needed} must vote")
     } else if let Some(exclusions) = exclusions {
         format!("no replica may be promoted, {exclusions}")
+    } else if phase == Phase::SelectSlave {
+        "a Sentinel is elected, but has not selected a replica yet".to_owned()
     } else if phase == Phase::WaitStart {
         let epoch = sentinel.failover().epoch;
         format!("a candidate of epoch {epoch} still waits for {needed} of {known} votes")

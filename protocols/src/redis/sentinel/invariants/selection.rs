@@ -134,6 +134,37 @@ impl SelectedReplicas {
         report.filter(|report| is_up && limits.accept(report))
     }
 
+    fn limits(&mut self, look: &Look<'_, RedisNode>, master: NodeId) -> Limits {
+        let now = look.machine(look.node).time_of_day;
+        let master_down = slot(&mut self.views, look.node).down.get(&master).copied();
+        let down_for = master_down.flatten().map(|since| now.since(since)).unwrap_or_default();
+        Limits {
+            now,
+            info_age: if master_down.is_some() { INFO_AGE_DOWN } else { INFO_AGE },
+            link_down: own_config(look).sentinel.down_after.times(LINK_DOWN_FACTOR) + down_for,
+        }
+    }
+
+    /// Checks a report that no replica may be promoted. Known limits of `failed-master-replaced`
+    /// rely on it.
+    fn check_none(
+        &mut self,
+        look: &Look<'_, RedisNode>,
+        event: EventId,
+        master: NodeId,
+    ) -> Result<(), Violation> {
+        self.exercised += 1;
+        let limits = self.limits(look, master);
+        for replica in servers(look.node_list()).filter(|node| *node != master) {
+            if let Some(report) = self.candidate(look.node, replica, limits) {
+                let name = look.node_list().name(replica);
+                let why = format!("no replica is promoted, although {name} may be");
+                return Err(Violation::new(why, [report.stamp.event, event]));
+            }
+        }
+        Ok(())
+    }
+
     fn check(
         &mut self,
         look: &Look<'_, RedisNode>,
@@ -142,18 +173,12 @@ impl SelectedReplicas {
     ) -> Result<(), Violation> {
         self.exercised += 1;
         let sentinel = look.node;
-        let now = look.machine(sentinel).time_of_day;
+        let limits = self.limits(look, of.master);
         let master_down = slot(&mut self.views, sentinel).down.get(&of.master).copied();
-        let down_for = master_down.flatten().map(|since| now.since(since)).unwrap_or_default();
-        let limits = Limits {
-            now,
-            info_age: if master_down.is_some() { INFO_AGE_DOWN } else { INFO_AGE },
-            link_down: own_config(look).sentinel.down_after.times(LINK_DOWN_FACTOR) + down_for,
-        };
         // If the begin of SDOWN is unknown, it can be as early as the last reply of the master.
         let widest = if master_down == Some(None) {
             let pong = self.replies.of(sentinel, of.master).pong;
-            let silent = now.since(pong.map(|pong| pong.local).unwrap_or_default());
+            let silent = limits.now.since(pong.map(|pong| pong.local).unwrap_or_default());
             Limits { link_down: limits.link_down + silent, ..limits }
         } else {
             limits
@@ -215,6 +240,9 @@ impl Invariant<RedisNode> for SelectedReplicas {
                 // After a wait for the disk, later replies have arrived.
                 SentinelEvent::SelectedSlave { of, .. } if !has_waited(look, event) => {
                     self.check(look, event, *of)?;
+                }
+                SentinelEvent::NoGoodSlave { of, .. } if !has_waited(look, event) => {
+                    self.check_none(look, event, of.node)?;
                 }
                 _ => {}
             }
