@@ -14,16 +14,25 @@ use crate::story::lesson::Lesson;
 pub struct LessonText {
     /// The story ends with the result.
     pub has_result: bool,
+    /// Without decisive events, the title is the result. That of a variant says how its run ends.
+    pub is_title_the_result: bool,
     /// Counts, the digest and what was not exercised are left out, unless there is a finding.
     pub is_brief: bool,
 }
 
 /// The sentence of the scenario, or else the last caption that is not about a fault. `None` unless
-/// the run is as expected and has all decisive events.
-pub(super) fn result<'a>(report: &'a Report, story: &'a Story) -> Option<&'a str> {
-    let lesson = Lesson::of(&report.trace);
-    if !lesson.is_declared() || !report.is_met() {
+/// the run is as expected.
+pub(super) fn result<'a>(
+    report: &'a Report,
+    story: &'a Story,
+    form: LessonText,
+) -> Option<&'a str> {
+    if !form.has_result || !report.is_met() {
         return None;
+    }
+    let lesson = Lesson::of(&report.trace);
+    if !lesson.is_declared() {
+        return form.is_title_the_result.then_some(&report.title);
     }
     let last = story.steps.iter().rfind(|step| step.sign.is_none());
     lesson.result.or(last.map(|step| step.sentence.as_str()))
@@ -51,7 +60,7 @@ mod tests {
     use crate::sample;
 
     fn brief(report: &Report) -> String {
-        let form = LessonText { has_result: true, is_brief: true };
+        let form = LessonText { has_result: true, is_title_the_result: false, is_brief: true };
         terminal_of_lesson(report, &Story::of(report), form, false)
     }
 

@@ -53,7 +53,7 @@ pub fn terminal_of_lesson(
 ) -> String {
     let mut writer = Writer { out: String::new(), styled };
     writer.head(report);
-    writer.story(report, story, lesson::result(report, story).filter(|_| form.has_result));
+    writer.story(report, story, lesson::result(report, story, form));
     if form.is_brief && lesson::may_be_brief(report) {
         writer.brief_end(report);
     } else {

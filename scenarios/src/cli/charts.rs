@@ -45,7 +45,9 @@ pub(super) fn text(
     let is_as_taught = is_lesson && reports.iter().all(Report::is_met);
     let result = charts.iter().find_map(Declared::result).filter(|_| is_as_taught);
     let of_report = |report: &Report| {
-        output::lesson(report, &Story::of(report), is_as_taught, result.is_none())
+        let mut ending = output::ending(is_as_taught);
+        ending.has_result &= result.is_none();
+        output::lesson(report, &Story::of(report), ending)
     };
     let shown = reports.iter().enumerate().filter(|(at, report)| *at == 0 || !report.is_met());
     let parts = shown.map(|(_, it)| of_report(it)).chain(charts.iter().filter_map(Declared::text));

@@ -51,11 +51,15 @@ pub(super) fn text(report: &Report) -> String {
     reports::terminal(report, true)
 }
 
-/// The report of a run that may be a lesson. Piped output keeps the counts, for scripts.
-pub(super) fn lesson(report: &Report, story: &Story, is_lesson: bool, has_result: bool) -> String {
+/// The usual ending of a run that may be a lesson. Piped output keeps the counts, for scripts.
+pub(super) fn ending(is_lesson: bool) -> LessonText {
     let is_brief = is_lesson && std::io::stdout().is_terminal();
-    let form = LessonText { has_result: is_lesson && has_result, is_brief };
-    formats::terminal_of_lesson(report, story, form, true)
+    LessonText { has_result: is_lesson, is_title_the_result: false, is_brief }
+}
+
+/// The report of a run with such an ending.
+pub(super) fn lesson(report: &Report, story: &Story, ending: LessonText) -> String {
+    formats::terminal_of_lesson(report, story, ending, true)
 }
 
 /// The figure of a run.

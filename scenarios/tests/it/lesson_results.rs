@@ -26,7 +26,7 @@ fn svg_of(name: &str) -> String {
 
 #[test]
 fn each_lesson_with_decisive_events_has_a_result() {
-    let form = LessonText { has_result: true, is_brief: true };
+    let form = LessonText { has_result: true, is_title_the_result: false, is_brief: true };
     for scenario in sample().filter(|scenario| scenario.file.has_figure()) {
         let figure = &scenario.value()["figure"];
         if !figure["shows"].is_array() || scenario.label().contains('@') {
@@ -61,6 +61,19 @@ fn a_result_has_the_values_of_its_run_and_is_withdrawn_with_the_premise() {
         let changed = printed(&folder, &format!("split-brain {change}"));
         assert!(changed.contains("digest") && !changed.contains(" result "), "{changed}");
     }
+}
+
+#[test]
+fn a_variant_without_a_figure_ends_with_its_title_unless_it_is_changed() {
+    let folder = Folder::new("lesson-results-variant");
+    let variant = "raft-vote-up-to-date@equal-log";
+    let usual = printed(&folder, variant);
+    assert!(
+        usual.contains("result Equal logs are up to date: the first candidate wins"),
+        "{usual}"
+    );
+    let changed = printed(&folder, &format!("{variant} --mutant no-log-check"));
+    assert!(changed.contains("digest") && !changed.contains(" result "), "{changed}");
 }
 
 #[test]

@@ -173,12 +173,19 @@ pub(super) fn text(
                 writeln!(files, "{} {}", translate("Wrote"), folder.join(name).display());
         }
     }
-    let text = |(index, report)| match stories.get(index) {
-        Some(Some(story)) => output::lesson(report, story, is_lesson, true),
-        Some(None) | None => output::lesson(report, &Story::of(report), is_lesson, true),
+    let is_variant = scenario.variant.is_some();
+    let text = |(index, report)| {
+        let mut ending = output::ending(is_lesson);
+        // A title is about all systems, and a comparison has a result of its own.
+        ending.is_title_the_result = is_variant && index + 1 == reports.len() && table.is_none();
+        match stories.get(index) {
+            Some(Some(story)) => output::lesson(report, story, ending),
+            Some(None) | None => output::lesson(report, &Story::of(report), ending),
+        }
     };
-    let reports = reports.iter().enumerate().filter(|_| has_reports).map(text);
-    reports.chain(table).collect::<Vec<_>>().join("\n") + &files
+    let mut parts: Vec<_> = reports.iter().enumerate().filter(|_| has_reports).map(text).collect();
+    parts.extend(table);
+    parts.join("\n") + &files
 }
 
 /// Suggests a command if the name of an unknown scenario resembles one.
