@@ -88,9 +88,13 @@ impl<N: Node> Simulation<N> {
     #[expect(clippy::inline_always, reason = "a call for each event costs several percent")]
     pub(super) fn step_now(&mut self, id: NodeId, event: Event<N>, cause: EventId) {
         let moment = if matches!(event, Event::Started) { Moment::Boot } else { Moment::Step };
-        let is_rare = self.hosts[id.index()].rare.is_some();
-        let can_crash_in = is_rare && self.can_crash_in(id, &event);
-        let host = &mut self.hosts[id.index()];
+        let mut host = &mut self.hosts[id.index()];
+        let is_rare = host.rare.is_some();
+        let mut can_crash_in = false;
+        if is_rare {
+            can_crash_in = self.can_crash_in(id, &event);
+            host = &mut self.hosts[id.index()];
+        }
         let Some(node) = host.node.as_mut() else { return };
         let mut cx = context!(self, id, host);
         node.step(&mut cx, event, &mut self.effects);
