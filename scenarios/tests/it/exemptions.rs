@@ -48,6 +48,10 @@ fn limits_of_wipes_addresses_and_old_votes_are_named() {
         ("sentinel-master-lost-in-tilt", "", "failed-master-replaced", "during other faults"),
         ("redlock-key-expires-before-crash", "", "mutual-exclusion", "a wrong clock"),
         ("cluster-old-votes-after-a-collision", "", "views-converge", "clusterHandleSlaveFailover"),
+        ("sentinel-reset-elects-itself", "", "sentinels-agree", "sentinelGetLeader"),
+        ("cluster-clock-back-no-pings", "", "failure-detected", "clusterCron"),
+        ("cluster-clock-back-late-snapshot", "", "members-rejoin", "shouldStartChildReplication"),
+        ("cluster-promoted-before-deletions", "", "keys-at-owner", "can be promoted first"),
         ("sentinel-crash-before-disk-error", "", "config-epoch-order", "sentinelFlushConfig"),
         ("cluster-votes-of-a-won-election", "", "views-converge", "clusterHandleSlaveFailover"),
     ] {

@@ -2,15 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Duration, InvariantInfo, NodeId, Recovery, Violation};
+use sim_engine::{
+    Delivery, Duration, Invariant, InvariantInfo, NodeId, Reads, Recovery, Violation,
+};
 
-use super::Findings;
+use super::clocks::{Clocks, LATE_PINGS};
 use super::recovery::{Times, instability, suspension, views};
 use super::settling::{BORROWED_EPOCH, BorrowedEpochs, Condition};
-use crate::kit::{RecoveryInvariant, liveness};
-use crate::redis::RedisNode;
+use super::{Findings, Step};
+use crate::kit::{RecoveryInvariant, RecoveryWatch, liveness};
 use crate::redis::cluster::node::count;
 use crate::redis::state::cluster::SLOTS;
+use crate::redis::{RedisConfig, RedisNode};
 
 pub(super) const VIEWS_CONVERGE: InvariantInfo = liveness(
     "views-converge",
@@ -124,15 +127,53 @@ impl RecoveryInvariant<RedisNode> for EpochsDiffer {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct FailureDetected;
+pub(super) struct FailureDetected {
+    watch: RecoveryWatch,
+    clocks: Clocks,
+    exercised: u64,
+}
 
-impl RecoveryInvariant<RedisNode> for FailureDetected {
-    const NAME: &'static str = FAILURE_DETECTED.name;
-
-    fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
-        suspension(recovery)
+impl Invariant<RedisNode> for FailureDetected {
+    fn name(&self) -> &'static str {
+        FAILURE_DETECTED.name
     }
 
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::INCARNATIONS
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        self.clocks.delivered(delivery);
+    }
+
+    fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+        self.clocks.look(look);
+        Ok(())
+    }
+
+    fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
+        if !self.watch.is_due_unless(recovery, suspension) {
+            return Ok(());
+        }
+        let result = self.check(recovery);
+        self.exercised += result.as_ref().unwrap_or(&1);
+        result.map(drop)
+    }
+
+    fn suspension_reason(&self) -> Option<&str> {
+        self.watch.suspension_reason()
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}
+
+impl FailureDetected {
     fn check(&self, recovery: &Recovery<'_, RedisNode>) -> Result<u64, Violation> {
         let views = views(recovery);
         let masters = count(views.values().filter(|node| node.is_master()));
@@ -144,8 +185,14 @@ impl RecoveryInvariant<RedisNode> for FailureDetected {
             if let Some(owner) =
                 owners.find(|it| !recovery.is_up(*it) && !node.fail.contains_key(it))
             {
+                let need = Times::of(recovery).gossip();
+                let late = views.iter().filter(|(other, view)| {
+                    view.is_master() && self.clocks.is_set_back(**other, need, recovery)
+                });
+                let are_too_few = masters - count(late) < node.conf().majority().max(2);
                 let [node, owner] = [*id, owner].map(|id| recovery.node_list().name(id));
-                return Err(Violation::new(format!("{node} has not marked {owner} FAIL"), []));
+                let why = format!("{node} has not marked {owner} FAIL");
+                return Err(Violation::new(why, []).exempt_if(are_too_few, LATE_PINGS));
             }
         }
         Ok(u64::from(applies))

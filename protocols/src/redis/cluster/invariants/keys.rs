@@ -24,6 +24,8 @@ const PREVIOUS_SHARD: &str = "a replica can be promoted before it has replaced t
                               previous master (Redis, cluster.c, clusterSetMaster)";
 const NO_SLOTS: &str = "a replica keeps its keys if it takes over from a node without slots \
                         (Redis, cluster.c, clusterFailoverReplaceYourMaster)";
+const NOT_DELETED: &str = "only a master deletes the keys of a lost slot, and its replica can be \
+                           promoted first (Redis, cluster.c, clusterUpdateSlotsConfigWith)";
 const UNCONFIRMED: &str = "a key can be on both nodes after MIGRATE has failed (Redis, cluster.c, \
                            migrateCommand)";
 
@@ -49,6 +51,8 @@ struct Holder {
     master: Option<NodeId>,
     /// The last master with which the process has synchronized.
     source: Option<NodeId>,
+    /// The slots that its master has owned since it last had the whole stream.
+    served: Vec<Slots>,
     /// The keys that it has sent with `MIGRATE`.
     sent: BTreeSet<Key>,
     /// The slots whose keys it has deleted when it lost them.
@@ -59,7 +63,7 @@ struct Holder {
 
 /// The keys of these limits can also be in a snapshot, and return with a later restart.
 fn is_from_promotion(limit: &str) -> bool {
-    [PREVIOUS_SHARD, NO_SLOTS].contains(&limit)
+    [PREVIOUS_SHARD, NO_SLOTS, NOT_DELETED].contains(&limit)
 }
 
 /// The keys of the process of this step.
@@ -75,10 +79,28 @@ impl KeysAtOwner {
          either at the owner of its slot or at the master that imports it",
     );
 
+    /// A replica with the whole stream has the deletions of all slots that its master has lost.
+    fn note_slots(&mut self, look: &Step<'_>) {
+        let Some(replica) = member(look.memory(look.node)) else { return };
+        let master = replica.master().and_then(|id| member(look.memory(id)));
+        let Some(master) = master.filter(|it| it.is_master() && !it.server.is_starting()) else {
+            return;
+        };
+        let served = &mut slot(&mut self.nodes, look.node).served;
+        let slots = master.shard_slots();
+        if replica.server.position() == master.server.position() {
+            served.retain(|earlier| earlier == slots);
+        }
+        if !served.contains(slots) {
+            served.push(slots.clone());
+        }
+    }
+
     /// A new master has the stray keys of its source; without one, those of any earlier shard.
     fn on_promotion(&mut self, master: NodeId, file: &NodesConf, look: &Step<'_>) {
         let is_synchronized = slot(&mut self.nodes, look.node).source == Some(master);
         let inherited = slot(&mut self.nodes, master).strays.clone();
+        let served = slot(&mut self.nodes, look.node).served.clone();
         let disk = look.durable(look.node);
         let saved = disk.rdb.iter().chain(&disk.append_only).map(|rdb| &*rdb.keyspace);
         for (key, _) in keyspace(look).into_iter().chain(saved).flat_map(Keyspace::iter) {
@@ -88,7 +110,8 @@ impl KeysAtOwner {
             } else if !file.has_slots(look.node) {
                 Some(NO_SLOTS)
             } else {
-                inherited.get(&key).copied()
+                let is_lost = is_foreign && served.iter().any(|it| it.contains(slot_of(key)));
+                inherited.get(&key).copied().or(is_lost.then_some(NOT_DELETED))
             };
             if let Some(reason) = reason {
                 slot(&mut self.nodes, look.node).strays.insert(key, reason);
@@ -173,6 +196,7 @@ impl Invariant<RedisNode> for KeysAtOwner {
             holder.sent.insert(*key);
             holder.strays.insert(*key, UNCONFIRMED);
         }
+        self.note_slots(look);
         for file in files(look) {
             let master = file.master(look.node);
             let before = std::mem::replace(&mut slot(&mut self.nodes, look.node).master, master);

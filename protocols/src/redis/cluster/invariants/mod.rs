@@ -1,6 +1,7 @@
 //! The invariants of a cluster.
 
 mod candidates;
+mod clocks;
 mod convergence;
 mod elections;
 mod evidence;
@@ -72,7 +73,7 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
         Box::new(AcknowledgedWrites::default()),
         Box::new(Settled::<ViewsConverge>::default()),
         each_recovery::<_, EpochsDiffer>(),
-        each_recovery::<_, FailureDetected>(),
+        Box::new(FailureDetected::default()),
         Box::new(Settled::<MembersRejoin>::default()),
     ]
 }

@@ -4,9 +4,10 @@ use std::iter::successors;
 
 use sim_engine::{Delivery, Duration, Instant, InvariantInfo, NodeId, Recovery, Violation};
 
+use super::clocks::{Clocks, LATE_PINGS, LATE_SNAPSHOT};
 use super::recovery::{Times, instability, snapshot_time, views};
 use super::settling::{BORROWED_EPOCH, BorrowedEpochs, Condition};
-use super::{Findings, member};
+use super::{Findings, Step, member};
 use crate::kit::{liveness, too_slow};
 use crate::redis::cluster::node::{Member, count};
 use crate::redis::invariants::slot;
@@ -31,6 +32,7 @@ pub(super) struct MembersRejoin {
     streams: Vec<Option<Stream>>,
     /// The last arrival of a request for a vote.
     election_at: Option<Instant>,
+    clocks: Clocks,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -72,7 +74,14 @@ impl MembersRejoin {
         let why = format!(
             "{name} does not receive the stream of {master_name} {time} after the recovery"
         );
-        Some(Violation::new(why, []).exempt_if(follows_crashed(master, recovery), SUB_REPLICA))
+        let need = Times::of(recovery).synchronization(snapshot_time(recovery));
+        let is_delayed = Extremes::after(recovery).longest.repl_diskless_sync_delay
+            > Duration::ZERO
+            && !node.server.master().is_some_and(MasterLink::is_up)
+            && self.clocks.is_set_back(master, need, recovery);
+        let violation =
+            Violation::new(why, []).exempt_if(follows_crashed(master, recovery), SUB_REPLICA);
+        Some(violation.exempt_if(is_delayed, LATE_SNAPSHOT))
     }
 }
 
@@ -87,18 +96,27 @@ fn follows_crashed(replica: NodeId, recovery: &Recovery<'_, RedisNode>) -> bool 
 }
 
 /// A node suspects no running node, and serves commands if each slot has a running owner.
-fn check_state(id: NodeId, node: &Member, recovery: &Recovery<'_, RedisNode>) -> Option<Violation> {
+fn check_state(
+    id: NodeId,
+    node: &Member,
+    recovery: &Recovery<'_, RedisNode>,
+    clocks: &Clocks,
+) -> Option<Violation> {
     let name = recovery.node_list().name(id);
     let is_served =
         |(_, owner): (_, Option<NodeId>)| owner.is_some_and(|owner| recovery.is_up(owner));
-    let why = match node.pfail.iter().chain(node.fail.keys()).find(|peer| recovery.is_up(**peer)) {
+    let suspect = node.pfail.iter().chain(node.fail.keys()).find(|peer| recovery.is_up(**peer));
+    let why = match suspect {
         Some(peer) => format!("{name} still suspects {}", recovery.node_list().name(*peer)),
         None if !node.is_ok && node.conf().map.parts(0..SLOTS).all(is_served) => {
             format!("{name} refuses commands, although each slot has a running master")
         }
         None => return None,
     };
-    Some(Violation::new(why, []))
+    // Only the reply to an own ping clears FAIL.
+    let is_late = suspect.is_some_and(|peer| node.fail.contains_key(peer))
+        && clocks.is_set_back(id, Times::of(recovery).gossip(), recovery);
+    Some(Violation::new(why, []).exempt_if(is_late, LATE_PINGS))
 }
 
 impl Condition for MembersRejoin {
@@ -117,7 +135,12 @@ impl Condition for MembersRejoin {
         times.gossip() + times.synchronization(snapshot_time(recovery))
     }
 
+    fn look(&mut self, look: &Step<'_>) {
+        self.clocks.look(look);
+    }
+
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        self.clocks.delivered(delivery);
         if let Message::Stream(_) | Message::Backlog(_) = delivery.message {
             let stream = Stream { from: delivery.from, at: delivery.at };
             *slot(&mut self.streams, delivery.to) = Some(stream);
@@ -146,7 +169,7 @@ impl Condition for MembersRejoin {
         let mut findings = Findings::default();
         for (id, node) in views.iter() {
             findings.extend(self.check_replica(*id, node, recovery, epochs));
-            findings.extend(check_state(*id, node, recovery));
+            findings.extend(check_state(*id, node, recovery, &self.clocks));
         }
         findings.result().map(|()| count(views.keys()).into())
     }

@@ -34,6 +34,8 @@ pub(super) trait Condition: Debug + Default {
 
     fn delivered(&mut self, _delivery: &Delivery<'_, RedisNode>) {}
 
+    fn look(&mut self, _look: &Step<'_>) {}
+
     /// Returns why the condition can be false for a moment at the end of this recovery.
     fn disturbance(&self, _recovery: &Recovery<'_, RedisNode>) -> Option<String> {
         None
@@ -128,7 +130,7 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::FACTS
+        Reads::FACTS.and(Reads::INCARNATIONS)
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -141,6 +143,7 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
     }
 
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+        self.condition.look(look);
         let is_change = |fact: &Fact| {
             matches!(fact, Fact::Cluster(ElectionWon { .. } | ReplicaMigration { .. }))
         };

@@ -38,7 +38,7 @@ use crate::redis::message::Message;
 use crate::redis::process::ProcessFact;
 use crate::redis::roles::{Port, Timer};
 use crate::redis::server::{Caller, LinkState, MasterLink, Server, Turn};
-use crate::redis::state::cluster::{Claim, Edit, Identity, NodesConf, SlotMap};
+use crate::redis::state::cluster::{Claim, Edit, Identity, NodesConf, SlotMap, Slots};
 use crate::redis::state::{Change, Disk};
 use crate::redis::{Cx, EventOf, Out};
 
@@ -223,6 +223,11 @@ impl Member {
     /// The master of this node, or the node itself.
     pub(super) const fn shard(&self) -> NodeId {
         self.claim.owner
+    }
+
+    /// The slots of [`shard`](Self::shard).
+    pub(super) const fn shard_slots(&self) -> &Slots {
+        &self.claim.slots
     }
 
     pub(super) fn is_master(&self) -> bool {

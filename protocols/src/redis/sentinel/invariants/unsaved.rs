@@ -1,34 +1,59 @@
-//! The Sentinels that have restarted with an old configuration.
+//! The Sentinels that have restarted with an old configuration, or have dropped their peers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{Look, NodeId};
 
+use crate::kit::quorum::majority;
 use crate::redis::RedisNode;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
+use crate::redis::invariants::own_config;
+use crate::redis::roles::sentinels;
 
 pub(super) const UNSAVED: &str = "a Sentinel continues if it cannot save its configuration (Redis, \
                                   sentinel.c, sentinelFlushConfig)";
 const WIPED: &str =
     "a Sentinel without its file begins at epoch 0 (Redis, sentinel.c, initSentinel)";
+const ALONE: &str = "after SENTINEL RESET, a majority of the Sentinels discovered again is enough \
+                     (Redis, sentinel.c, sentinelGetLeader)";
 
 /// The Sentinels that can have forgotten something.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Unsaved {
     /// Those that have started after their disk refused a write.
     restarted: BTreeSet<NodeId>,
-    /// The epochs with a vote of such a Sentinel, or of a wiped one, and that limit.
+    /// The peers that each Sentinel has not discovered since its last reset.
+    dropped: BTreeMap<NodeId, BTreeSet<NodeId>>,
+    /// The epochs with a vote of a restarted or wiped Sentinel, or with a leader that has dropped
+    /// too many peers, and that limit.
     votes: BTreeMap<u64, &'static str>,
 }
 
 impl Unsaved {
     pub(super) fn note(&mut self, fact: &Fact, look: &Look<'_, RedisNode>) {
         match fact {
-            Fact::Sentinel(SentinelEvent::Monitor { .. })
-                if look.node_list().had_disk_error(look.node) =>
+            Fact::Sentinel(SentinelEvent::Monitor { .. }) => {
+                if look.node_list().had_disk_error(look.node) {
+                    self.restarted.insert(look.node);
+                }
+                // The file keeps the peers until the first change after the reset.
+                let saved = look.durable(look.node).monitor.as_ref();
+                if let Some(dropped) = self.dropped.get_mut(&look.node) {
+                    dropped.retain(|peer| saved.is_some_and(|it| !it.sentinels.contains(peer)));
+                }
+            }
+            Fact::Sentinel(SentinelEvent::About { name: "+reset-master", .. }) => {
+                let peers = sentinels(look.node_list()).filter(|peer| *peer != look.node);
+                self.dropped.insert(look.node, peers.collect());
+            }
+            Fact::Sentinel(SentinelEvent::About { name: "+sentinel", of }) => {
+                self.dropped.entry(look.node).or_default().remove(&of.node);
+            }
+            Fact::Sentinel(SentinelEvent::ElectedLeader { epoch, is_forced: false, .. })
+                if self.needs_no_majority(look) =>
             {
-                self.restarted.insert(look.node);
+                self.votes.insert(*epoch, ALONE);
             }
             Fact::Sentinel(SentinelEvent::VoteForLeader { epoch, .. }) => {
                 if look.node_list().wipes(look.node) > 0 {
@@ -39,6 +64,14 @@ impl Unsaved {
             }
             _ => {}
         }
+    }
+
+    /// Returns `true` if a reset lets a minority of all Sentinels elect the one of this step.
+    fn needs_no_majority(&self, look: &Look<'_, RedisNode>) -> bool {
+        let all = sentinels(look.node_list()).count();
+        let known = all - self.dropped.get(&look.node).map_or(0, BTreeSet::len);
+        let quorum = usize::try_from(own_config(look).sentinel.quorum).unwrap_or(usize::MAX);
+        majority(known).max(quorum) < majority(all)
     }
 
     /// Returns `true` if the Sentinel can have forgotten a vote or an epoch.

@@ -1,0 +1,53 @@
+//! The nodes whose time of day has jumped back.
+
+use sim_engine::{Delivery, Duration, Instant, Moment, NodeId, Recovery};
+
+use super::Step;
+use crate::redis::RedisNode;
+use crate::redis::invariants::slot;
+
+pub(super) const LATE_PINGS: &str = "pings are overdue only by the time of day, which can jump \
+                                     back (Redis, cluster.c, clusterCron)";
+pub(super) const LATE_SNAPSHOT: &str = "the delay of a snapshot ends by the time of day, which can \
+                                        jump back (Redis, replication.c, \
+                                        shouldStartChildReplication)";
+
+/// The time of day of each machine since the start of its process.
+#[derive(Debug, Default)]
+pub(super) struct Clocks(Vec<Clock>);
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Clock {
+    last: Instant,
+    /// The latest time from which it has jumped back.
+    left: Option<Instant>,
+}
+
+impl Clocks {
+    pub(super) fn look(&mut self, look: &Step<'_>) {
+        if look.moment == Moment::Boot {
+            let last = look.machine(look.node).time_of_day;
+            *slot(&mut self.0, look.node) = Clock { last, left: None };
+        }
+    }
+
+    pub(super) fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        let now = delivery.machine(delivery.to).time_of_day;
+        let clock = slot(&mut self.0, delivery.to);
+        if now < clock.last {
+            clock.left = clock.left.max(Some(clock.last));
+        }
+        clock.last = now;
+    }
+
+    /// Returns `true` if a clock is not yet `need` past the time from which it has jumped back.
+    pub(super) fn is_set_back(
+        &self,
+        node: NodeId,
+        need: Duration,
+        recovery: &Recovery<'_, RedisNode>,
+    ) -> bool {
+        let left = self.0.get(node.index()).and_then(|clock| clock.left);
+        left.is_some_and(|left| recovery.machine(node).time_of_day.since(left) < need)
+    }
+}
