@@ -40,6 +40,7 @@ fn a_known_limit_is_accepted_only_on_request() {
 fn limits_of_wipes_addresses_and_old_votes_are_named() {
     let folder = Folder::new("exemptions-named");
     let sentinels = "sentinel-settings-and-addresses";
+    let overlap = "sentinel-overlap-outlives-its-leader";
     for (file, variant, invariant, source) in [
         (sentinels, "@wiped-sentinels-repeat-an-epoch", "one-leader-per-epoch", "initSentinel"),
         (sentinels, "@wiped-sentinels-promote-another", "sentinels-agree", "initSentinel"),
@@ -48,6 +49,8 @@ fn limits_of_wipes_addresses_and_old_votes_are_named() {
         ("sentinel-master-lost-in-tilt", "", "failed-master-replaced", "during other faults"),
         ("redlock-key-expires-before-crash", "", "mutual-exclusion", "a wrong clock"),
         ("cluster-old-votes-after-a-collision", "", "views-converge", "clusterHandleSlaveFailover"),
+        (overlap, "", "one-leader-per-epoch", "a later epoch"),
+        (overlap, "", "failed-master-replaced", "overlapping"),
         ("sentinel-reset-elects-itself", "", "sentinels-agree", "sentinelGetLeader"),
         ("cluster-clock-back-no-pings", "", "failure-detected", "clusterCron"),
         ("cluster-clock-back-late-snapshot", "", "members-rejoin", "shouldStartChildReplication"),

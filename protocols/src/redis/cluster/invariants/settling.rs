@@ -88,20 +88,27 @@ pub(super) struct Settled<C> {
     epochs: BorrowedEpochs,
     /// The last failover or migration of a replica.
     changed_at: Option<Instant>,
-    /// How often each node has won with each epoch. A collision passes the count to the new epoch.
+    /// How often each node has won with each epoch.
     wins: VecMap<(NodeId, u32), u32>,
+    /// For each epoch that a node has taken in a collision, the one that it had before all of them.
+    raised: VecMap<(NodeId, u32), u32>,
     /// Why the last recovery was not judged, although its conditions were met.
     unsettled: Option<String>,
     exercised: u64,
 }
 
 impl<C: Condition> Settled<C> {
+    fn before_collisions(&self, node: NodeId, epoch: u32) -> u32 {
+        self.raised.get(&(node, epoch)).copied().unwrap_or(epoch)
+    }
+
     /// Returns `true` if a master has promoted itself again with the votes of an old epoch, and
     /// another node still names the master that it has replaced. Only that one can correct it.
     fn has_old_winner(&self, recovery: &Recovery<'_, RedisNode>) -> bool {
         let views = views(recovery);
         views.iter().any(|(id, node)| {
-            let wins = self.wins.get(&(*id, node.conf().config_epoch(*id)));
+            let wins =
+                self.wins.get(&(*id, self.before_collisions(*id, node.conf().config_epoch(*id))));
             let slots = node.conf().map.slots(*id);
             let is_disputed = views.values().any(|other| other.conf().map.slots(*id) != slots);
             node.master().is_none() && wins.is_some_and(|wins| *wins > 1) && is_disputed
@@ -156,9 +163,8 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
                     *self.wins.entry((look.node, *epoch)).or_default() += 1;
                 }
                 Fact::Cluster(EpochCollision { old, epoch, .. }) => {
-                    if let Some(wins) = self.wins.get(&(look.node, *old)).copied() {
-                        self.wins.insert((look.node, *epoch), wins);
-                    }
+                    let first = self.before_collisions(look.node, *old);
+                    self.raised.insert((look.node, *epoch), first);
                 }
                 _ => {}
             }

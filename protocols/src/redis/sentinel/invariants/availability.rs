@@ -12,6 +12,7 @@ use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::events::{FAILOVERS, OPINIONS, SentinelEvent};
 use crate::redis::facts::Fact;
+use crate::redis::invariants::server;
 use crate::redis::roles::sentinels;
 use crate::redis::sentinel::{Phase, Sentinel};
 use crate::redis::state::SubjectKind;
@@ -121,7 +122,11 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         // Both masters run, but each group of Sentinels makes the other's master a replica.
         let is_running = end.memory(sentinel.master().node).is_some();
         let views = View::all(end.node_list(), |node| end.memory(node));
-        let overlap = self.failovers.overlap(&views).filter(|_| is_running);
+        // The Sentinels of the other group can have crashed since.
+        let is_demoted =
+            server(end.memory(sentinel.master().node)).is_some_and(|own| own.master().is_some());
+        let past = latest.filter(|epoch| is_demoted && self.failovers.have_overlapped(*epoch));
+        let overlap = self.failovers.overlap(&views).filter(|_| is_running).or(past);
         let overlap =
             overlap.map(|epoch| format!("failovers overlapped: epoch {epoch} has two masters"));
         let why = format!("no failover of {master}: {}{tilt}", overlap.as_ref().unwrap_or(&why));

@@ -118,6 +118,11 @@ impl Failovers {
         last.any(|view| self.overlapping.contains(&view.configuration())).then_some(epoch)
     }
 
+    /// Returns `true` if the epoch has had two masters, whichever Sentinels still name them.
+    pub(super) fn have_overlapped(&self, epoch: u64) -> bool {
+        self.overlapping.iter().any(|configuration| configuration.epoch == epoch)
+    }
+
     /// Returns the known limit that explains why two views differ. Other disagreements are bugs.
     pub(super) fn known_limit(
         &self,

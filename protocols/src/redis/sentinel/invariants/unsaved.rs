@@ -1,4 +1,5 @@
-//! The Sentinels that have restarted with an old configuration, or have dropped their peers.
+//! The known ways to two leaders in one epoch: an old configuration after a restart, dropped peers,
+//! and votes of a later epoch.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,6 +18,8 @@ const WIPED: &str =
     "a Sentinel without its file begins at epoch 0 (Redis, sentinel.c, initSentinel)";
 const ALONE: &str = "after SENTINEL RESET, a majority of the Sentinels discovered again is enough \
                      (Redis, sentinel.c, sentinelGetLeader)";
+const LATER_VOTES: &str = "a candidate counts the votes of a later epoch for that of its failover \
+                           (Redis, sentinel.c, sentinelGetLeader)";
 
 /// The Sentinels that can have forgotten something.
 #[derive(Clone, Debug, Default)]
@@ -25,8 +28,9 @@ pub(super) struct Unsaved {
     restarted: BTreeSet<NodeId>,
     /// The peers that each Sentinel has not discovered since its last reset.
     dropped: BTreeMap<NodeId, BTreeSet<NodeId>>,
-    /// The epochs with a vote of a restarted or wiped Sentinel, or with a leader that has dropped
-    /// too many peers, and that limit.
+    /// The latest epoch in which another Sentinel has voted for each one.
+    supported: BTreeMap<NodeId, u64>,
+    /// The epochs whose election one of the limits has affected, and that limit.
     votes: BTreeMap<u64, &'static str>,
 }
 
@@ -55,7 +59,16 @@ impl Unsaved {
             {
                 self.votes.insert(*epoch, ALONE);
             }
-            Fact::Sentinel(SentinelEvent::VoteForLeader { epoch, .. }) => {
+            Fact::Sentinel(SentinelEvent::ElectedLeader { epoch, is_forced: false, .. })
+                if self.supported.get(&look.node).is_some_and(|latest| latest > epoch) =>
+            {
+                self.votes.insert(*epoch, LATER_VOTES);
+            }
+            Fact::Sentinel(SentinelEvent::VoteForLeader { leader, epoch, .. }) => {
+                if *leader != look.node {
+                    let latest = self.supported.entry(*leader).or_default();
+                    *latest = (*latest).max(*epoch);
+                }
                 if look.node_list().wipes(look.node) > 0 {
                     self.votes.insert(*epoch, WIPED);
                 } else if self.has(look.node) {
