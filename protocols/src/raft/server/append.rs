@@ -174,8 +174,9 @@ impl Server {
         let conflicts = known < entries.len() || cx.mutant(TRUNCATE_ALWAYS);
         if conflicts && keep < last {
             // The leader has every committed entry (§5.4), so a conflicting one is not committed.
-            // etcd asserts it in `maybeAppend`. In the paper's profile a lost disk or a mutant can
-            // violate it, which `committed-log-append-only` reports.
+            // etcd asserts it in `maybeAppend`, where it guards the early reply to old messages. In
+            // the paper's profile a lost disk or a mutant can violate it, which
+            // `committed-log-append-only` reports.
             let is_etcd = cx.config().profile == Profile::Etcd;
             assert!(!is_etcd || keep >= self.commit, "a committed entry is never truncated");
             let dropped = self.describe_entries(keep + 1, last);
