@@ -165,6 +165,13 @@ mod tests {
     }
 
     #[test]
+    fn a_hint_can_be_added_and_withdrawn() {
+        let hinted = Problem::new("no such file").hint("try `list`".to_owned());
+        assert!(hinted.to_string().ends_with("try `list`"), "{hinted}");
+        assert!(!hinted.hint(None).to_string().contains("hint"));
+    }
+
+    #[test]
     fn problem_is_printed_from_position_to_hint() {
         let problem = Problem {
             origin: Some("a.json".to_owned()),

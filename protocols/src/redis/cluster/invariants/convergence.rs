@@ -36,8 +36,19 @@ pub(super) const FAILURE_DETECTED: InvariantInfo = liveness(
 const IMPORTING: &str = "a master ignores claims to a slot that it imports (Redis, cluster.c, \
                          clusterUpdateSlotsConfigWith)";
 
+const UNRESOLVED: &str = "two claims of one epoch are resolved only while both masters run (Redis, \
+                          cluster.c, clusterHandleConfigEpochCollision)";
+
 #[derive(Debug, Default)]
 pub(super) struct ViewsConverge;
+
+/// Returns `true` if a node is down, and its disk has a claim to the slot in this epoch.
+fn is_lost_rival(rival: NodeId, slot: u16, epoch: u32, recovery: &Recovery<'_, RedisNode>) -> bool {
+    let file = &recovery.durable(rival).nodes;
+    !recovery.is_up(rival)
+        && file.map.owner(slot) == Some(rival)
+        && file.config_epoch(rival) == epoch
+}
 
 impl Condition for ViewsConverge {
     const NAME: &'static str = VIEWS_CONVERGE.name;
@@ -83,15 +94,19 @@ impl Condition for ViewsConverge {
                     findings.extend([wrong("slots").exempt_if(is_imported, IMPORTING)]);
                 }
                 for (mut part, owner) in parts().filter(|(_, owner)| *owner != Some(*id)) {
+                    let epoch = node.conf().config_epoch(*id);
+                    let is_unresolved = owner.is_some_and(|owner| {
+                        part.clone().all(|slot| is_lost_rival(owner, slot, epoch, recovery))
+                    });
                     if part.all(|slot| conf.is_importing(slot)) {
                         findings.extend([wrong("slots").exempt_if(true, IMPORTING)]);
                         continue;
                     }
                     let is_misled = owner.is_some_and(|owner| {
-                        epochs.misleads(conf, owner, recovery)
-                            && conf.config_epoch(owner) >= node.conf().config_epoch(*id)
+                        epochs.misleads(conf, owner, recovery) && conf.config_epoch(owner) >= epoch
                     });
-                    findings.extend([wrong("slots").exempt_if(is_misled, BORROWED_EPOCH)]);
+                    let limit = if is_misled { BORROWED_EPOCH } else { UNRESOLVED };
+                    findings.extend([wrong("slots").exempt_if(is_misled || is_unresolved, limit)]);
                 }
             }
         }

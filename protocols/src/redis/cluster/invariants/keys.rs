@@ -51,6 +51,8 @@ struct Holder {
     master: Option<NodeId>,
     /// The last master with which the process has synchronized.
     source: Option<NodeId>,
+    /// All masters with which the node has synchronized.
+    sources: BTreeSet<NodeId>,
     /// The slots that its master has owned since it last had the whole stream.
     served: Vec<Slots>,
     /// The keys that it has sent with `MIGRATE`.
@@ -59,6 +61,18 @@ struct Holder {
     dropped: Vec<Slots>,
     /// The keys that it can have although they belong elsewhere, with the limit of Redis behind it.
     strays: VecMap<Key, &'static str>,
+}
+
+impl Holder {
+    /// Returns `true` if it has migrated the key, or has deleted the keys of its slot.
+    fn has_removed(&self, key: Key) -> bool {
+        self.sent.contains(&key) || self.dropped.iter().any(|slots| slots.contains(slot_of(key)))
+    }
+
+    fn forget_absent_strays(&mut self, look: &Step<'_>) {
+        let has = |key: Key| keyspace(look).is_none_or(|keys| keys.get(key).is_some());
+        self.strays.retain(|key, reason| is_from_promotion(reason) || has(*key));
+    }
 }
 
 /// The keys of these limits can also be in a snapshot, and return with a later restart.
@@ -78,6 +92,24 @@ impl KeysAtOwner {
         "the source of a migration does not write a key that has moved; at the end, each key is \
          either at the owner of its slot or at the master that imports it",
     );
+
+    /// A snapshot can be older than a removal, whether the node or one of its masters made that.
+    fn on_boot(&mut self, look: &Step<'_>) {
+        let mut removers = slot(&mut self.nodes, look.node).sources.clone();
+        removers.insert(look.node);
+        let was_removed = |key: &Key| {
+            let mut holders = removers.iter().filter_map(|id| self.nodes.get(id.index()));
+            holders.any(|holder| holder.has_removed(*key))
+        };
+        let loaded = keyspace(look).into_iter().flat_map(Keyspace::iter).map(|(key, _)| key);
+        let returned: Vec<Key> = loaded.filter(was_removed).collect();
+        let holder = slot(&mut self.nodes, look.node);
+        holder.source = None;
+        holder.forget_absent_strays(look);
+        for key in returned {
+            holder.strays.entry(key).or_insert(OLD_SNAPSHOT);
+        }
+    }
 
     /// A replica with the whole stream has the deletions of all slots that its master has lost.
     fn note_slots(&mut self, look: &Step<'_>) {
@@ -168,23 +200,18 @@ impl Invariant<RedisNode> for KeysAtOwner {
     }
 
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
-        let holder = slot(&mut self.nodes, look.node);
-        let has = |key: &Key| keyspace(look).is_none_or(|keys| keys.get(*key).is_some());
         if look.moment == Moment::Boot {
-            holder.source = None;
-            holder.strays.retain(|key, reason| is_from_promotion(reason) || has(key));
-            let loaded = keyspace(look).into_iter().flat_map(Keyspace::iter).map(|(key, _)| key);
-            let was_dropped =
-                |key: &Key| holder.dropped.iter().any(|slots| slots.contains(slot_of(*key)));
-            for key in holder.sent.iter().copied().filter(has).chain(loaded.filter(was_dropped)) {
-                holder.strays.entry(key).or_insert(OLD_SNAPSHOT);
-            }
+            self.on_boot(look);
         }
+        let holder = slot(&mut self.nodes, look.node);
         for (_, fact) in look.facts() {
             match fact {
-                Fact::LinkUp { master, .. } => holder.source = Some(*master),
+                Fact::LinkUp { master, .. } => {
+                    holder.source = Some(*master);
+                    holder.sources.insert(*master);
+                }
                 Fact::Cluster(ClusterFact::KeysMigrated { .. }) => {
-                    holder.strays.retain(|key, reason| is_from_promotion(reason) || has(key));
+                    holder.forget_absent_strays(look);
                 }
                 Fact::Cluster(ClusterFact::KeysDeleted { slots, .. }) => {
                     holder.dropped.push(slots.clone());

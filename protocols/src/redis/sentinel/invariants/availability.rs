@@ -119,14 +119,15 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         let exclusions = current().find_map(|(node, _)| self.exclusions.get(&node));
         let master = end.node_list().name(sentinel.master().node);
         let why = obstacle(sentinel, &config(sentinel), exclusions);
-        // Both masters run, but each group of Sentinels makes the other's master a replica.
         let is_running = end.memory(sentinel.master().node).is_some();
+        // After an overlap, each group of Sentinels makes the other's master a replica, and does
+        // not vote on its replacement.
         let views = View::all(end.node_list(), |node| end.memory(node));
         // The Sentinels of the other group can have crashed since.
         let is_demoted =
             server(end.memory(sentinel.master().node)).is_some_and(|own| own.master().is_some());
         let past = latest.filter(|epoch| is_demoted && self.failovers.have_overlapped(*epoch));
-        let overlap = self.failovers.overlap(&views).filter(|_| is_running).or(past);
+        let overlap = self.failovers.overlap(&views).or(past);
         let overlap =
             overlap.map(|epoch| format!("failovers overlapped: epoch {epoch} has two masters"));
         let why = format!("no failover of {master}: {}{tilt}", overlap.as_ref().unwrap_or(&why));
