@@ -13,8 +13,6 @@ use crate::time::Duration;
 /// An effect that others can see is delayed until all earlier forced writes of the node are on
 /// disk, unless its name ends in `Now`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-// A tag of its own is cheaper to match than one that is packed into the message.
-#[repr(u8)]
 pub enum Effect<N: Node> {
     /// Sends a datagram.
     Send {
