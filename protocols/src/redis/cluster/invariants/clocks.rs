@@ -12,6 +12,9 @@ pub(super) const LATE_SNAPSHOT: &str = "the delay of a snapshot ends by the time
                                         jump back (Redis, replication.c, \
                                         shouldStartChildReplication)";
 
+/// Reading a clock at each message is slow, and a shorter jump than one tick of Redis delays nothing.
+const READING_INTERVAL: Duration = Duration::millis(100);
+
 /// The time of day of each machine since the start of its process.
 #[derive(Debug, Default)]
 pub(super) struct Clocks(Vec<Clock>);
@@ -19,6 +22,8 @@ pub(super) struct Clocks(Vec<Clock>);
 #[derive(Clone, Copy, Debug, Default)]
 struct Clock {
     last: Instant,
+    /// The true time of the next reading.
+    next_reading: Instant,
     /// The latest time from which it has jumped back.
     left: Option<Instant>,
 }
@@ -27,13 +32,18 @@ impl Clocks {
     pub(super) fn look(&mut self, look: &Step<'_>) {
         if look.moment == Moment::Boot {
             let last = look.machine(look.node).time_of_day;
-            *slot(&mut self.0, look.node) = Clock { last, left: None };
+            *slot(&mut self.0, look.node) = Clock { last, ..Clock::default() };
         }
     }
 
+    #[inline]
     pub(super) fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        if self.0.get(delivery.to.index()).is_some_and(|clock| delivery.at < clock.next_reading) {
+            return;
+        }
         let now = delivery.machine(delivery.to).time_of_day;
         let clock = slot(&mut self.0, delivery.to);
+        clock.next_reading = delivery.at + READING_INTERVAL;
         if now < clock.last {
             clock.left = clock.left.max(Some(clock.last));
         }
