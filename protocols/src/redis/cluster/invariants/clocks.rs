@@ -12,7 +12,7 @@ pub(super) const LATE_SNAPSHOT: &str = "the delay of a snapshot ends by the time
                                         jump back (Redis, replication.c, \
                                         shouldStartChildReplication)";
 
-/// Reading a clock at each message is slow, and a shorter jump than one tick of Redis delays nothing.
+/// Reading a clock at each message is slow, and a jump of less than a tick delays nothing.
 const READING_INTERVAL: Duration = Duration::millis(100);
 
 /// The time of day of each machine since the start of its process.
