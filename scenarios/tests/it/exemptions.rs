@@ -56,6 +56,7 @@ fn limits_of_wipes_addresses_and_old_votes_are_named() {
         ("cluster-rival-stays-down", "", "views-converge", "while both masters run"),
         ("sentinel-reset-elects-itself", "", "sentinels-agree", "sentinelGetLeader"),
         ("cluster-clock-back-no-pings", "", "failure-detected", "clusterCron"),
+        ("cluster-clock-back-keeps-fail", "", "members-rejoin", "clusterCron"),
         ("cluster-clock-back-late-snapshot", "", "members-rejoin", "shouldStartChildReplication"),
         ("cluster-promoted-before-deletions", "", "keys-at-owner", "can be promoted first"),
         ("sentinel-crash-before-disk-error", "", "config-epoch-order", "sentinelFlushConfig"),
