@@ -35,5 +35,11 @@ pub mod e04fd88 {
     pub mod cluster;
 }
 
+pub mod bc7433f {
+    pub mod cluster;
+    pub mod engine;
+    pub mod tokio;
+}
+
 pub mod globs;
 pub mod renamed;
