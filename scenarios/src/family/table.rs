@@ -86,8 +86,8 @@ families! {
                 judged("quorum-primary-chaos", "linearizability", "requests-answered");
         ]
         scenarios: [
-            "waro-availability",
             "quorum-nwr-basic",
+            "waro-availability",
             "quorum-nwr-sweep",
             "quorum-read-cases",
             "quorum-new-old-inversion",
