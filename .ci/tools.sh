@@ -1,7 +1,15 @@
 # Shared by the checks: their headings, and the installation of their tools.
 tools=${PARTITURA_TOOLS:-$(realpath "$(dirname "${BASH_SOURCE[0]}")/..")/target/tools}
 
-step() { printf '\n== %s, after %d s\n' "$1" "$SECONDS"; }
+# Prints a heading with the elapsed time, and the user and system time of all commands that have ended.
+step() {
+    local file
+    file=$(mktemp)
+    # In a pipe, `times` would report those of a new shell.
+    times > "$file"
+    printf '\n== %s, after %d s (CPU: %s)\n' "$1" "$SECONDS" "$(tail -n 1 "$file")"
+    rm "$file"
+}
 
 as_root() { if [ "$EUID" -eq 0 ]; then "$@"; else sudo "$@"; fi; }
 
@@ -28,7 +36,7 @@ from_pypi() {
 # names them: those of the tests would take minutes.
 optimized_tests() {
     CARGO_PROFILE_RELEASE_OVERFLOW_CHECKS=true cargo --config 'profile.release.package."*".opt-level=0' \
-        test --release -p scenarios -p protocols --test it "$@"
+        test --release -p scenarios -p protocols -p partitura-tokio --test '*' "$@"
 }
 
 # A checksum of the files that Git has or would add below these paths.

@@ -3,13 +3,20 @@ on: [push, pull_request]
 permissions:
   contents: read
 jobs:
-  ci:
+  check:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [readme, lints, users, optimized]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
+    env:
+      # Each compiler has new lints, and other counts of instructions. `main-job` tries the newest one.
+      RUSTUP_TOOLCHAIN: "1.95.0"
     steps:
-      - uses: actions/checkout@v4
-      - run: rustup toolchain install stable --profile minimal --component rustfmt,clippy
-      - run: .ci/run
+      - uses: actions/checkout@v7
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component rustfmt,clippy --no-self-update
+      - run: .ci/run ${{ matrix.part }}
   main-job:
     strategy:
       fail-fast: false
@@ -17,6 +24,7 @@ jobs:
         include:
           # The `rust-version` of Cargo.toml.
           - { system: ubuntu-24.04, rust: "1.90" }
+          - { system: ubuntu-24.04, rust: stable }
           - { system: macos-15, rust: stable }
           - { system: windows-2025, rust: stable }
     runs-on: ${{ matrix.system }}
@@ -27,10 +35,11 @@ jobs:
     env:
       RUSTUP_TOOLCHAIN: ${{ matrix.rust }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update
       - run: cargo run --locked -- --scenario split-brain
       - run: test -s partitura-out/split-brain-42/raft/figure.svg
+      - run: cargo check --locked --tests
       - name: The run is the same as on other machines
         run: |
           digest=$(awk '$1 == "split-brain" { print $4 }' scenarios/tests/golden-digests.txt)

@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: The engine of the player is built from these sources
         if: github.ref_type == 'tag'
         run: .ci/engine --check
@@ -26,20 +26,26 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The program needs at least the glibc that it is built with, so Linux is an older one.
-        system: [ubuntu-22.04, macos-15, windows-2025]
+        include:
+          # The program needs at least the glibc that it is built with, so Linux builds in an older system.
+          - { system: ubuntu-24.04, container: "rust:1-bookworm" }
+          - { system: macos-15 }
+          - { system: windows-2025 }
     runs-on: ${{ matrix.system }}
+    container: ${{ matrix.container }}
     timeout-minutes: 120
     env:
       RUSTUP_TOOLCHAIN: stable
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-python@v5
+      - uses: actions/checkout@v7
+      # The container has Python 3.11.
+      - uses: actions/setup-python@v7
+        if: ${{ !matrix.container }}
         with:
           python-version: "3.12"
       - run: rustup toolchain install stable --profile minimal --component llvm-tools --no-self-update
-      - run: python .ci/package
-      - uses: actions/upload-artifact@v4
+      - run: ${{ matrix.container && 'python3' || 'python' }} .ci/package
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.system }}
           path: target/dist/*
@@ -55,7 +61,7 @@ jobs:
       GH_TOKEN: ${{ github.token }}
       GH_REPO: ${{ github.repository }}
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           merge-multiple: true
       - run: sha256sum partitura-* > SHA256SUMS

@@ -10,18 +10,18 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: { submodules: true }
       - id: source
         run: echo "commit=$(git rev-parse HEAD:partitura)" >> "$GITHUB_OUTPUT"
       - id: cache
-        uses: actions/cache@v4
+        uses: actions/cache@v6
         with:
           path: bin/partitura
           key: partitura-ubuntu-24.04-${{ steps.source.outputs.commit }}
       - if: ${{ steps.cache.outputs.cache-hit != 'true' }}
         run: cargo install --locked --path partitura/scenarios --root .
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with: { name: bin, path: bin/partitura }
   shard:
     needs: build
@@ -31,15 +31,15 @@ jobs:
     env:
       SHARD: ${{ matrix.shard }}/${{ strategy.job-total }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
         with: { name: bin, path: bin }
       # `merge` reports an exhausted budget (3).
       - run: |
           chmod +x bin/partitura
           bin/partitura test simulations/*.json --slow --seeds "$SEEDS" --shard "$SHARD" \
             --budget 20m --timeout 60s --out shards || exit $(($? == 3 ? 0 : $?))
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:
           name: shard-${{ matrix.shard }}
@@ -52,9 +52,9 @@ jobs:
     if: ${{ !cancelled() && needs.build.result == 'success' }}
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with: { name: bin, path: bin }
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with: { pattern: shard-*, merge-multiple: true, path: shards }
       # Undecided (3) is only a warning if no shard is missing and each scenario has run a seed.
       - run: |
@@ -65,6 +65,6 @@ jobs:
             --out report --junit report/junit.xml || code=$?
           ran='[.] | flatten | all(.seeds.run > 0 and .missing == null)'
           [[ $code == 3 ]] && jq -e "$ran" report/summary.json &> /dev/null || exit "$code"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with: { name: report, path: report, overwrite: true }

@@ -58,7 +58,6 @@ fn often_exercised(stage: &Stage, seeds: u64) -> Vec<&'static str> {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn invariants_hold_and_are_exercised_under_random_faults() {
     let mut rare = Vec::new();
     for protocol in protocols() {
@@ -95,7 +94,6 @@ fn complete_stage(protocol: &Entry) -> Stage {
 
 /// Invalid settings are drawn again, so a value that is never valid would go unnoticed.
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn random_settings_reach_every_value_and_violate_nothing() {
     let mut failures = Vec::new();
     for protocol in protocols() {

@@ -51,7 +51,6 @@ fn cluster_nodes(shards: [(u8, u8); 3]) -> String {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn sentinels_beside_their_master_cannot_replace_it_until_the_advice_is_taken() {
     let folder = folder("sentinel.conf", SENTINEL);
     let (code, before) = audit(&folder, "sentinel.conf --no-files");
@@ -71,7 +70,6 @@ fn sentinels_beside_their_master_cannot_replace_it_until_the_advice_is_taken() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn limits_fail_a_deployment_that_survives_each_host() {
     let folder = folder("sentinel.conf", &SENTINEL.replace("192.0.2.1 26380", "192.0.2.3 26379"));
     let words = "audit sentinel.conf --seeds 2";
@@ -87,7 +85,6 @@ fn limits_fail_a_deployment_that_survives_each_host() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn a_cluster_needs_a_majority_of_its_masters_and_a_server_for_each_slot() {
     let of = |shards, words: &str| {
         let folder = folder("nodes.txt", &cluster_nodes(shards));
@@ -102,7 +99,6 @@ fn a_cluster_needs_a_majority_of_its_masters_and_a_server_for_each_slot() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn an_ensemble_needs_a_majority_of_its_voters() {
     let zookeeper = "tickTime=500\ninitLimit=10\nsyncLimit=4\nclientPort=2181\n\
         server.1=a:2888:3888\nserver.2=a:2889:3889\nserver.3=b:2888:3888\n\
@@ -120,7 +116,6 @@ fn an_ensemble_needs_a_majority_of_its_voters() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn each_row_has_a_scenario_and_no_output_has_a_password() {
     let secrets = format!("sentinel auth-pass orders {SECRET}\nuser default on >{SECRET} ~*\n");
     let folder = folder("sentinel.conf", &format!("{SENTINEL}{secrets}"));
@@ -158,7 +153,6 @@ fn text(folder: &Folder, words: &str) -> (i32, String) {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn a_client_that_waits_through_a_pause_loses_writes_until_the_old_master_is_demoted() {
     let folder = folder("sentinel.conf", &spread_sentinels());
     let (_, found) = audit(&folder, "sentinel.conf --no-files");
@@ -178,7 +172,6 @@ fn a_client_that_waits_through_a_pause_loses_writes_until_the_old_master_is_demo
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn the_answer_begins_with_the_hosts_and_ends_with_the_worst_loss() {
     let folder = folder("sentinel.conf", &spread_sentinels());
     let (code, brief) = text(&folder, "sentinel.conf");
@@ -197,7 +190,6 @@ fn the_answer_begins_with_the_hosts_and_ends_with_the_worst_loss() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn a_replica_without_masterauth_cannot_replace_its_master() {
     let one_replica =
         spread_sentinels().replace("sentinel known-replica orders 192.0.2.3 6379\n", "");
@@ -224,7 +216,6 @@ fn a_replica_without_masterauth_cannot_replace_its_master() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn containers_survive_only_on_different_machines() {
     let services = ["a", "b", "c"].map(|name| {
         format!(
@@ -252,7 +243,6 @@ fn containers_survive_only_on_different_machines() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn long_names_keep_the_part_in_which_they_differ() {
     let servers = [1, 2, 3].map(|id| {
         format!("server.{id}=inventory-production-zk-{id}.europe.example.net:2888:3888\n")
@@ -270,7 +260,6 @@ fn long_names_keep_the_part_in_which_they_differ() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn a_verdict_has_only_the_conditions_that_can_turn_it() {
     let verdict = |directive: &str, words: &str| {
         let folder = folder("sentinel.conf", &spread_sentinels());
@@ -290,7 +279,6 @@ fn a_verdict_has_only_the_conditions_that_can_turn_it() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn color_codes_of_cluster_check_are_ignored() {
     let [master, replica] = ["a", "b"].map(|digit| digit.repeat(40));
     let check = format!(
@@ -323,13 +311,12 @@ fn a_refusal_names_its_cause_within_100_columns() {
     ] {
         let (code, _, notes) = folder("s.conf", content).texts("audit s.conf");
         assert!(code == 2 && notes.contains(cause), "{notes}");
-        // An unoptimized build first prints a note with the path of the checkout.
-        let (_, refusal) = notes.split_at(notes.find("error: ").unwrap());
-        assert!(refusal.lines().all(|line| line.chars().count() <= 100), "{notes}");
+        assert!(notes.lines().all(|line| line.chars().count() <= 100), "{notes}");
     }
 }
 
 #[test]
+#[cfg(unix)]
 fn a_mount_does_not_follow_a_link_out_of_the_folder() {
     let outside = folder("r.conf", "port 6379\nappendonly yes\n");
     let service = "image: redis, command: /r.conf, volumes: [./r.conf:/r.conf]";

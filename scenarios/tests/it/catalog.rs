@@ -1,5 +1,7 @@
 //! The catalog: every scenario and every variant, over many seeds, and its golden digests.
 
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
 use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::path::Path;
@@ -9,13 +11,13 @@ use serde_json::Value;
 use sim_engine::{EventKind, Recording};
 
 use crate::acceptance::flaw;
-use crate::selection::{every_system, is_rewriting, only, sampled_systems, systems};
+use crate::every_run::Drawn;
+use crate::selection::{every_system, is_rewriting, only, systems};
 
 /// Few: `.ci/seeds` runs the following ones with the program that users run.
 const SEEDS: std::ops::Range<u64> = 0..3;
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn every_scenario_meets_its_expectation_at_other_seeds() {
     let mut failures = String::new();
     for (scenario, prepared) in every_system() {
@@ -31,7 +33,6 @@ fn every_scenario_meets_its_expectation_at_other_seeds() {
 
 /// Files that once had a wrong result.
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn every_regression_file_meets_its_expectation() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/testdata/regressions");
     let files = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
@@ -83,39 +84,32 @@ fn captions_name_nodes_and_numbers_only_by_placeholders() {
     assert!(literal.is_empty(), "literal numbers or names in captions:\n{literal}");
 }
 
-/// One test, because recording the runs takes longer than the checks.
-#[test]
-fn recording_changes_nothing_and_shows_every_caption() {
-    let mut missing = String::new();
-    for (scenario, prepared) in sampled_systems() {
-        let name = scenario.label();
-        let seed = scenario.seed();
-        let Run { outcome, trace, .. } = run(&prepared, seed, Recording::Everything);
-        for recording in [Recording::Nothing, Recording::Ring(100)] {
-            assert_eq!(run(&prepared, seed, recording).outcome, outcome, "{name} {recording:?}");
+/// Recording changes nothing, and the trace has every caption of a step.
+pub(crate) fn check_recording(drawn: &Drawn) {
+    let Drawn { scenario, prepared, report, .. } = drawn;
+    for recording in [Recording::Nothing, Recording::Ring(100)] {
+        let outcome = run(prepared, scenario.seed(), recording).outcome;
+        assert_eq!(outcome, report.outcome, "{recording:?}");
+    }
+    let protocol = registry::find(prepared.protocol).unwrap();
+    let mut shown = BTreeSet::new();
+    for event in &report.trace.events {
+        if let EventKind::Fact(fact) = &event.what {
+            assert_eq!(flaw(protocol, fact), None);
         }
-        let protocol = registry::find(prepared.protocol).unwrap();
-        let mut shown = BTreeSet::new();
-        for event in &trace.events {
-            if let EventKind::Fact(fact) = &event.what {
-                assert_eq!(flaw(protocol, fact), None, "{name}");
-            }
-            if let EventKind::Step { step, say: Some(_), .. } = &event.what {
-                shown.insert(usize::try_from(*step).unwrap());
-            }
-        }
-        let steps = scenario.value()["steps"].as_array().map_or(&[][..], Vec::as_slice);
-        for (index, step) in steps.iter().enumerate() {
-            assert!(
-                step["only"].is_null() || steps.iter().all(|it| it["say"].is_null()),
-                "the numbers of steps would differ by system"
-            );
-            if step["say"].is_string() && !shown.contains(&index) {
-                writeln!(missing, "{name}: steps[{index}]: {}", step["say"]).unwrap();
-            }
+        if let EventKind::Step { step, say: Some(_), .. } = &event.what {
+            shown.insert(usize::try_from(*step).unwrap());
         }
     }
-    assert!(missing.is_empty(), "captions without an event or a value:\n{missing}");
+    let steps = scenario.value()["steps"].as_array().map_or(&[][..], Vec::as_slice);
+    for (index, step) in steps.iter().enumerate() {
+        assert!(
+            step["only"].is_null() || steps.iter().all(|it| it["say"].is_null()),
+            "the numbers of steps would differ by system"
+        );
+        let is_missing = step["say"].is_string() && !shown.contains(&index);
+        assert!(!is_missing, "steps[{index}] lacks an event or a value: {}", step["say"]);
+    }
 }
 
 /// Compares the digests of the scenarios with the file `golden-digests.txt`. `.ci/generate` writes
@@ -124,7 +118,7 @@ fn recording_changes_nothing_and_shows_every_caption() {
 fn generated_digests_are_those_of_runs_that_meet_their_expectation() {
     let mut failures = String::new();
     let mut digests = String::new();
-    for (scenario, prepared) in sampled_systems() {
+    for (scenario, prepared) in every_system() {
         let name = scenario.label();
         let seed = scenario.seed();
         let Run { outcome, unmet, .. } = run(&prepared, seed, Recording::Nothing);
@@ -134,7 +128,7 @@ fn generated_digests_are_those_of_runs_that_meet_their_expectation() {
         }
     }
     assert!(failures.is_empty(), "{failures}");
-    let is_complete = only().is_none() && !cfg!(unoptimized);
+    let is_complete = only().is_none();
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden-digests.txt");
     if is_rewriting() && is_complete {
         std::fs::write(&path, &digests).unwrap();

@@ -5,9 +5,8 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
-use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::Output;
 
 use history_checkers::{Check, ClientHistory, Consistency, Linearizability, Model, Verdict};
 use scenarios::client_history::read;
@@ -21,8 +20,7 @@ fn histories() -> PathBuf {
 
 /// Runs the program in a directory. Returns the exit code, stdout and stderr.
 fn partitura(folder: &Path, words: &str) -> (i32, String, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_partitura"));
-    command.arg0("partitura");
+    let mut command = crate::folder::program();
     let Output { status, stdout, stderr } =
         command.args(words.split_whitespace()).current_dir(folder).output().unwrap();
     let text = |bytes| String::from_utf8(bytes).unwrap();

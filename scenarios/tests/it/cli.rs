@@ -2,7 +2,6 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
-use std::os::unix::process::CommandExt;
 use std::process::{Command, Output};
 
 use insta::assert_snapshot;
@@ -531,7 +530,6 @@ fn show_prints_the_random_faults_of_a_seed() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "loads the catalog many times: cargo test --release")]
 fn list_finds_words_and_aliases() {
     let folder = Folder::new("find");
     let names = |words: &str| {
@@ -549,7 +547,6 @@ fn list_finds_words_and_aliases() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "loads the catalog many times: cargo test --release")]
 fn explain_finds_every_kind_of_name() {
     let folder = Folder::new("explain");
     for (name, expected) in [
@@ -587,7 +584,6 @@ fn the_same_run_replaces_its_folder_and_another_one_does_not() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "a long run: cargo test --release")]
 fn a_long_trace_is_cut_with_a_hint() {
     let folder = Folder::new("long");
     assert_eq!(folder.run("raft-steady --set duration=5s --out here").status.code(), Some(0));
@@ -603,7 +599,10 @@ fn a_long_trace_is_cut_with_a_hint() {
 }
 
 #[test]
+#[cfg(unix)]
 fn commands_begin_with_the_name_that_was_called() {
+    use std::os::unix::process::CommandExt;
+
     let folder = Folder::new("called");
     let command = |name: &str| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_partitura"));

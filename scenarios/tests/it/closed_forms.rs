@@ -31,7 +31,6 @@ fn facts(scenario: &str, name: &str) -> Vec<String> {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn means_are_close_to_the_theory() {
     for (name, seeds, percent) in [
         ("quorum-nwr-sweep", 30, 5),
@@ -60,7 +59,6 @@ fn means_are_close_to_the_theory() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn replica_groups_are_restored_slower_than_single_chunks() {
     let rows = &charts_of("shard-chunk-and-replica-groups", &[], 20).unwrap()[0].rows;
     for (groups, chunks) in rows[0].0.runs.iter().zip(&rows[1].0.runs) {

@@ -9,14 +9,13 @@ use reports::measure::{Failover, Measured, WriteState};
 use scenarios::{Scenario, catalog, measure, prepare};
 
 use crate::folder::Folder;
-use crate::selection::scaled;
 
 const PARTITION: &str = "one-partition-six-systems";
 
 /// `PARTITURA_SEEDS=200 cargo test comparison` checks more seeds.
 #[expect(clippy::disallowed_methods, reason = "a switch for the person who runs the tests")]
 fn seeds() -> Range<u64> {
-    0..std::env::var("PARTITURA_SEEDS").map_or(scaled(1, 10), |n| n.parse().unwrap())
+    0..std::env::var("PARTITURA_SEEDS").map_or(10, |n| n.parse().unwrap())
 }
 
 /// Measures runs, and compares the numbers with those of invariants.
@@ -111,7 +110,6 @@ fn an_isolated_leader_of_an_in_sync_set_loses_writes_only_with_acks_1() {
 
 /// A read is stale only while a write is on one replica, so delays must vary widely.
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn quorum_reads_are_stale_only_without_write_back() {
     let stale = |reads: &str| {
         let sets = [
@@ -134,7 +132,6 @@ fn quorum_reads_are_stale_only_without_write_back() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn every_comparison_meets_its_expectation_and_checks_all_writes() {
     for entry in catalog::ALL.iter().filter(|entry| entry.text.contains("\"read-back\"")) {
         let scenario = Scenario::load(entry.name).unwrap();
@@ -164,7 +161,6 @@ fn a_run_of_several_systems_prints_a_table_and_writes_pictures() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn a_short_timeout_makes_failovers_fast_and_some_of_them_false() {
     let series = ["50ms", "800ms"].map(|tick| {
         let varied = vec![format!("config.tick_time={tick}")];

@@ -64,7 +64,6 @@ fn grids_count_the_informed_nodes_of_each_round() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn the_figure_of_a_statistical_lesson_compares_all_systems() {
     let folder = Folder::new("concepts");
     let (code, out, _) = folder.texts("gossip-rumor-residue --out run");

@@ -24,7 +24,7 @@ fn assert_same(scenario: &Scenario, seed: u64) -> usize {
 
 #[test]
 fn concrete_scenario_has_the_same_run() {
-    for scenario in crate::selection::sample() {
+    for scenario in crate::selection::scenarios() {
         assert_same(scenario, 1);
     }
 }

@@ -41,7 +41,6 @@ fn etcd(name: &str, seeds: u64) -> Value {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn etcd_recordings_of_every_case_conform() {
     let names = [
         "kill-leader-n3-prevote-3",
@@ -62,7 +61,6 @@ fn etcd_recordings_of_every_case_conform() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn recorded_times_are_not_all_outliers() {
     let cases = [
         ("kill-leader-n3-prevote", 8),
@@ -90,7 +88,6 @@ fn recorded_times_are_not_all_outliers() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn slots_replies_and_failover_are_those_of_redis_cluster() {
     for (case, seeds) in [("keyslots", 20), ("slot-migration", 30), ("cluster-failover", 30)] {
         let output = run(&format!("conform redis/{case}-1.json --seeds {seeds}"));
@@ -137,7 +134,6 @@ fn what_the_real_system_does_not_guarantee_is_named() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn a_violation_after_other_replies_conforms() {
     let output = run("conform redis/slot-migration-1.json --seeds 60..130");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
@@ -162,7 +158,6 @@ fn invalid_input_exits_with_2() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn recordings_of_redis_conform_but_not_with_a_mutant() {
     for (case, mutant) in [
         ("psync-promote", "second-offset-too-small"),
@@ -184,7 +179,6 @@ fn zookeeper(names: &str, options: &str) -> (Option<i32>, String) {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn recordings_of_zookeeper_conform() {
     let names = "sync-decisions-1 create-reply-lost-n3-1 watch-reconnect-n3-1 trunc-n3-1 \
                  lock-holder-paused-n3-1 ephemeral-clean-close-n3-1 kill-leader-n3-2";

@@ -22,7 +22,6 @@ fn assert_verdict(recording: &Value, options: &str, code: i32, part: &str) {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn other_words_earlier_runs_and_slow_starts_conform() {
     for name in [
         "zk-disk-full-n3-3",
@@ -38,7 +37,6 @@ fn other_words_earlier_runs_and_slow_starts_conform() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn several_series_omitted_commands_and_suspected_nodes_conform() {
     for name in
         ["sentinel-promoted-restart-1", "cluster-replica-migration-1", "cluster-coverage-no-1"]
@@ -48,7 +46,6 @@ fn several_series_omitted_commands_and_suspected_nodes_conform() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn doubled_timeouts_do_not_conform() {
     for (name, option, part) in [
         ("zk-kill-leader-n3-2", "finalizeWait", "✕ leading after kill"),
@@ -68,7 +65,6 @@ fn doubled_timeouts_do_not_conform() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn mutants_do_not_conform() {
     for (name, mutant) in [
         ("zk-ephemeral-killed-client-n3-2", "expires-early"),

@@ -7,7 +7,6 @@ use serde_json::{Value, json};
 use sim_engine::{Ending, Instant, Reply};
 
 use crate::folder::Folder;
-use crate::selection::scaled;
 use crate::told::Told;
 
 const RECORDINGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/testdata/recordings/consul");
@@ -73,7 +72,7 @@ fn an_election_waits_for_the_timers_of_a_majority() {
         assert!(timeouts[1] > 34_000 && timeouts[2] < 45_100, "seed {seed}: {timeouts:?}");
         elected - 30_000
     };
-    let mut all: Vec<u64> = (0..scaled(15, 100)).map(leaderless).collect();
+    let mut all: Vec<u64> = (0..100).map(leaderless).collect();
     all.sort_unstable();
     assert!((12_000..17_000).contains(&all[all.len() / 2]), "{all:?}");
 }
@@ -91,7 +90,7 @@ fn a_follower_that_returns_deposes_the_leader_unless_it_uses_pre_vote() {
 fn a_follower_that_returns_has_missed_an_entry_and_cannot_win() {
     let partition = json!({"partition": {"groups": [["n2"], ["rest"]]}});
     let steps = [json!({"at": "10s", "do": partition, "lasts": "30s"})];
-    for seed in 0..scaled(5, 30) {
+    for seed in 0..30 {
         let told = run(&json!({}), &steps, seed);
         assert!(told.times("n2", "leadership-acquired", "").is_empty(), "seed {seed}");
         let elections = times(&told, "leadership-acquired");
@@ -112,7 +111,7 @@ fn a_lookup_fails_when_its_leader_steps_down() {
 fn a_lookup_at_a_silent_server_fails_with_the_keep_alive() {
     let pause = json!({"at": "10s", "do": {"pause": {"node": "n3"}}});
     let steps = [read("8s"), pause, read("10100ms"), read("60s")];
-    for seed in 0..scaled(3, 30) {
+    for seed in 0..30 {
         let all = lookups(&run(&json!({"consistency": "stale"}), &steps, seed));
         assert_eq!(all[1].0, Ending::Failed("rpc error"));
         assert!((10_000..=40_000).contains(&all[1].1), "{all:?}");
@@ -151,7 +150,7 @@ fn an_instance_registers_soon_after_servers_have_joined() {
         json!({"at": "45s", "do": {"restart": {"nodes": ["n2", "n3"]}}}),
         json!({"at": "46s", "do": {"fire": {"node": "n1", "timer": "election"}}}),
     ];
-    for seed in 0..scaled(3, 30) {
+    for seed in 0..30 {
         let registered = run(&config, &steps, seed).times("late", "registered", "");
         assert!(registered[0].as_millis() < 55_000, "seed {seed}: {registered:?}");
     }
@@ -169,7 +168,6 @@ fn recording(name: &str) -> Value {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn consul_recordings_of_every_case_with_three_servers_conform() {
     for case in [
         "kill-leader-n3-1",
@@ -186,7 +184,6 @@ fn consul_recordings_of_every_case_with_three_servers_conform() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn consul_does_not_conform_with_other_settings() {
     for (name, option, value) in [
         ("kill-leader-n3-1", "performance.raft_multiplier", json!(1)),

@@ -119,7 +119,6 @@ fn upgrade_refuses_a_scenario_that_is_too_large_to_run() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "loads the catalog many times: cargo test --release")]
 fn explain_takes_fields_as_errors_spell_them_and_the_levels_of_histories() {
     let folder = Folder::new("explain");
     for (name, part) in [

@@ -51,7 +51,6 @@ fn one_crash_divides_three_phase_commit_with_timeouts() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn quorum_reads_go_back_in_time_unless_they_write_back() {
     let faults = assert_finds("register.json", "linearizability", "`read x -> nil` of c2", 1);
     assert!(faults.contains("c1 crashes with only effect"), "{faults}");
@@ -61,7 +60,6 @@ fn quorum_reads_go_back_in_time_unless_they_write_back() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn the_figure_blames_the_read_although_the_write_ends_later() {
     let folder = folder();
     let (_, result) = explore(&folder, "register.json --faults 2");
@@ -80,7 +78,6 @@ fn a_vote_that_is_not_durable_is_cast_twice() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn the_inversion_of_reads_is_found_whatever_the_delays() {
     let folder = folder();
     for seed in 0..20 {
@@ -97,7 +94,6 @@ fn a_killed_process_breaks_redlock_where_a_power_failure_does_not() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn an_outage_outlasts_the_tombstones() {
     let faults = assert_finds("tombstone.json", "no-resurrection", "x", 1);
     assert!(faults.contains("crashes for 5"), "{faults}");

@@ -2,14 +2,14 @@
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
-use std::fmt::Write;
 
 use reports::figure::{Detail, Figure, Options, Preset, render};
 use reports::{Contrast, Report, terminal};
 use scenarios::{Prepared, Scenario, prepare, run};
 use sim_engine::{CauseGraph, Chain, DropCause, EventId, EventKind, Meaning, Recording, Trace};
 
-use crate::selection::{only, sampled_systems, scaled, systems};
+use crate::every_run::Drawn;
+use crate::selection::systems;
 
 fn report(prepared: &Prepared, seed: u64) -> Report {
     report_of(prepared, run(prepared, seed, Recording::Everything))
@@ -20,44 +20,34 @@ pub(crate) fn report_of(prepared: &Prepared, run: scenarios::Run) -> Report {
     scenarios::report(prepared, run, command)
 }
 
-/// One test, because recording the runs takes longer than all checks.
-#[test]
-fn figures_and_reports_are_complete_readable_and_reproducible() {
-    let mut failures = String::new();
-    let mut violations = 0;
-    for (scenario, prepared) in sampled_systems() {
-        let name = scenario.label();
-        let report = report(&prepared, scenario.seed());
-        let figure = render(&report, &Options::default());
-        // Variants are drawn by the same code.
-        if scenario.variant.is_none() {
-            assert_eq!(figure, render(&report, &Options::default()), "{name}");
-        }
-        let Figure { svg, labels_omitted, collisions } = &figure;
-        if !labels_omitted.is_empty() || !collisions.is_empty() {
-            writeln!(failures, "{name}: omitted {labels_omitted:?}, {collisions:#?}").unwrap();
-        }
-        assert!(svg.len() < 1_000_000, "{name}: {} bytes", svg.len());
-        check_well_formed(&name, svg);
-        let text = terminal(&report, false);
-        let columns = text.lines().map(|line| line.chars().count()).max().unwrap_or(0);
-        let lines = text.lines().count();
-        if columns > 100 || lines > 90 {
-            writeln!(failures, "{name}: {lines} lines of {columns} columns").unwrap();
-        }
-        check_statements(&name, &report, svg);
-        // A proof has sentences and causes of its own. The whole run still has those of the story.
-        let is_proof = svg.contains(r#"class="proof""#);
-        let whole = is_proof.then(|| Report { detail: Detail::Full, ..report.clone() });
-        let whole_svg = whole.as_ref().map(|whole| render(whole, &Options::default()).svg);
-        let whole_text = whole.as_ref().map(|whole| terminal(whole, false));
-        let report = whole.as_ref().unwrap_or(&report);
-        let svg = whole_svg.as_ref().unwrap_or(svg);
-        check_captions(&name, report, whole_text.as_ref().unwrap_or(&text), svg);
-        violations += check_chains(&name, report, svg);
+/// The figure and the text of a run are complete, readable and reproducible.
+pub(crate) fn check_figure(drawn: &Drawn) {
+    let Drawn { scenario, report, figure, .. } = drawn;
+    let name = scenario.label();
+    // Variants are drawn by the same code.
+    if scenario.variant.is_none() {
+        assert_eq!(*figure, render(report, &Options::default()));
     }
-    assert!(failures.is_empty(), "{failures}");
-    assert!(violations >= 3 || only().is_some() || cfg!(unoptimized), "too few violations");
+    let Figure { svg, labels_omitted, collisions } = figure;
+    assert!(labels_omitted.is_empty(), "omitted {labels_omitted:?}");
+    assert!(collisions.is_empty(), "{collisions:#?}");
+    assert!(svg.len() < 1_000_000, "{} bytes", svg.len());
+    check_well_formed(&name, svg);
+    let text = terminal(report, false);
+    let columns = text.lines().map(|line| line.chars().count()).max().unwrap_or(0);
+    let lines = text.lines().count();
+    assert!(columns <= 100 && lines <= 90, "{lines} lines of {columns} columns");
+    check_statements(&name, report, svg);
+    if svg.contains(r#"class="proof""#) {
+        // A proof has sentences and causes of its own. The whole run still has those of the story.
+        let whole = Report { detail: Detail::Full, ..report.clone() };
+        let svg = render(&whole, &Options::default()).svg;
+        check_captions(&name, &whole, &terminal(&whole, false), &svg);
+        check_chains(&name, &whole, &svg);
+    } else {
+        check_captions(&name, report, &text, svg);
+        check_chains(&name, report, svg);
+    }
 }
 
 /// Checks that the terminal and the figure contain all captions.
@@ -91,9 +81,8 @@ fn done_by_steps(trace: &Trace, witness: &[EventId]) -> bool {
     witness.iter().all(by_step)
 }
 
-/// Checks that each violation has a short chain of causes. Returns the number of violations.
-fn check_chains(name: &str, report: &Report, svg: &str) -> usize {
-    let mut violations = 0;
+/// Checks that each violation has a short chain of causes.
+fn check_chains(name: &str, report: &Report, svg: &str) {
     let violated = report.trace.events.iter().filter_map(|event| {
         let EventKind::Violated { invariant, why, witness } = &event.what else { return None };
         Some((event, *invariant, why, witness))
@@ -102,7 +91,6 @@ fn check_chains(name: &str, report: &Report, svg: &str) -> usize {
     // The figure contains the chain of the first violation.
     let mut has_links = None;
     for (event, invariant, why, witness) in violated {
-        violations += 1;
         let chain = Chain::of(&report.trace, &graph, event.id);
         // An admin command may be the direct cause of the witness.
         let least = usize::from(!done_by_steps(&report.trace, witness));
@@ -118,38 +106,30 @@ fn check_chains(name: &str, report: &Report, svg: &str) -> usize {
     let is_omitted = meanings.any(|meaning| *meaning == Meaning::Omits("causes".to_owned()));
     let is_drawn = has_links.unwrap_or(false) && !is_omitted;
     assert_eq!(svg.contains("id=\"fig-chain\""), is_drawn, "{name}");
-    violations
 }
 
-#[test]
-fn all_presets_are_complete_and_have_their_size() {
-    let sizes = [(Preset::Readme, 900), (Preset::Slide, 1_280), (Preset::Poster, 1_680)];
-    let mut failures = String::new();
+/// All presets of a run are complete, and have their size.
+pub(crate) fn check_presets(drawn: &Drawn) {
     // Variants have the same layout.
-    for (scenario, prepared) in sampled_systems().filter(|(it, _)| !it.label().contains('@')) {
-        let name = scenario.label();
-        let mut report = report(&prepared, scenario.seed());
-        for (preset, width) in sizes {
-            report.contrast = None;
-            if preset == Preset::Poster {
-                let other = Box::new(report.clone());
-                report.contrast = Some(Contrast {
-                    report: other,
-                    comes_first: false,
-                    change: reports::Change::default(),
-                });
-            }
-            let Figure { svg, labels_omitted, collisions } = render(&report, &Options::on(preset));
-            if !labels_omitted.is_empty() || !collisions.is_empty() {
-                writeln!(failures, "{name} {preset:?}: {labels_omitted:?} {collisions:?}").unwrap();
-            }
-            assert!(svg.contains(&format!(" width=\"{width}\"")), "{name} {preset:?}");
-            let is_slide = svg.contains(" width=\"1280\" height=\"720\"");
-            assert_eq!(is_slide, preset == Preset::Slide, "{name}");
-            check_well_formed(&name, &svg);
-        }
+    if drawn.scenario.variant.is_some() {
+        return;
     }
-    assert!(failures.is_empty(), "{failures}");
+    let sizes = [(Preset::Readme, 900), (Preset::Slide, 1_280), (Preset::Poster, 1_680)];
+    let mut report = drawn.report.clone();
+    for (preset, width) in sizes {
+        if preset == Preset::Poster {
+            let other = Box::new(report.clone());
+            let change = reports::Change::default();
+            report.contrast = Some(Contrast { report: other, comes_first: false, change });
+        }
+        let Figure { svg, labels_omitted, collisions } = render(&report, &Options::on(preset));
+        assert!(labels_omitted.is_empty(), "{preset:?}: omitted {labels_omitted:?}");
+        assert!(collisions.is_empty(), "{preset:?}: {collisions:?}");
+        assert!(svg.contains(&format!(" width=\"{width}\"")), "{preset:?}");
+        let is_slide = svg.contains(" width=\"1280\" height=\"720\"");
+        assert_eq!(is_slide, preset == Preset::Slide);
+        check_well_formed(&drawn.scenario.label(), &svg);
+    }
 }
 
 /// The number of lost messages that a figure shows or counts as hidden.
@@ -171,7 +151,7 @@ fn lost_messages_are_drawn_or_counted() {
             .map(str::to_owned);
     let scenario = scenario.with_sets(&sets).unwrap();
     let prepared = prepare(&scenario, "raft", None).unwrap();
-    let seeds = scaled(10, 200);
+    let seeds = 200;
     let mut lost = 0;
     for seed in 0..seeds {
         let report = report(&prepared, seed);

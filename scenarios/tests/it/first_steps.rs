@@ -4,7 +4,7 @@ use scenarios::{Scenario, run};
 use sim_engine::Recording;
 
 use crate::folder::Folder;
-use crate::selection::{protocols, scaled, systems};
+use crate::selection::{protocols, systems};
 
 #[test]
 fn new_writes_a_scenario_that_runs_for_each_protocol() {
@@ -16,7 +16,7 @@ fn new_writes_a_scenario_that_runs_for_each_protocol() {
         let scenario = Scenario::load(folder.0.join(file).to_str().unwrap()).unwrap();
         let prepared = &systems(&scenario)[0];
         assert_eq!(prepared.protocol, protocol);
-        for seed in (0..scaled(1, 20)).chain([scenario.seed()]) {
+        for seed in (0..20).chain([scenario.seed()]) {
             assert_eq!(run(prepared, seed, Recording::Nothing).unmet, [""; 0], "{protocol} {seed}");
         }
     }
@@ -51,7 +51,6 @@ fn help_groups_the_commands() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "loads the catalog many times: cargo test --release")]
 fn explain_answers_for_the_reference() {
     let folder = Folder::new("explain");
     for (name, parts) in [

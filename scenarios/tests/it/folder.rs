@@ -2,10 +2,26 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
-use std::os::unix::process::CommandExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::atomic::{AtomicU32, Ordering};
+
+/// The program, called by its plain name: it prints commands with the name that it was called by.
+pub(crate) fn program() -> Command {
+    let path = Path::new(env!("CARGO_BIN_EXE_partitura"));
+    #[cfg(unix)]
+    {
+        let mut command = Command::new(path);
+        std::os::unix::process::CommandExt::arg0(&mut command, "partitura");
+        command
+    }
+    #[cfg(not(unix))]
+    {
+        let mut command = Command::new("partitura");
+        command.env("PATH", path.parent().unwrap());
+        command
+    }
+}
 
 /// A directory for one test, removed at its end.
 pub(crate) struct Folder(pub(crate) PathBuf);
@@ -27,15 +43,21 @@ impl Folder {
     }
 
     pub(crate) fn command(&self, words: &str) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_partitura"));
-        // The program prints its name as it was called.
-        command.arg0("partitura").args(words.split_whitespace());
+        let mut command = program();
+        command.args(words.split_whitespace());
         command.current_dir(&self.0).env_remove("GITHUB_ACTIONS");
         command
     }
 
     pub(crate) fn run(&self, words: &str) -> Output {
         self.command(words).output().unwrap()
+    }
+
+    /// The exit code, stdout and stderr.
+    pub(crate) fn texts(&self, words: &str) -> (i32, String, String) {
+        let Output { status, stdout, stderr } = self.run(words);
+        let text = |bytes| String::from_utf8(bytes).unwrap();
+        (status.code().unwrap(), text(stdout), text(stderr))
     }
 
     /// The sorted names in a directory; `.` is the folder itself.

@@ -40,7 +40,6 @@ fn with_regression(acks: &str, flags: &str) -> Folder {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "searches nearby runs: cargo test --release")]
 fn a_regression_passes_once_its_scenario_has_the_fix() {
     let folder = with_regression("1", "");
     assert_result(
@@ -76,7 +75,6 @@ fn a_regression_passes_once_its_scenario_has_the_fix() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "searches nearby runs: cargo test --release")]
 fn a_setting_of_the_command_line_does_not_follow_the_file() {
     let folder = with_regression("0", "--set config.acks=1");
     folder.file("simulations/orders.json", &orders("all").to_string());
@@ -84,7 +82,6 @@ fn a_setting_of_the_command_line_does_not_follow_the_file() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "searches nearby runs: cargo test --release")]
 fn an_accepted_violation_is_a_known_failure_in_every_report() {
     let folder = with_regression("1", "");
     assert_result(&folder, "replay regressions/lost.json --accept", 0, "as a known failure");
@@ -111,7 +108,6 @@ fn a_sweep_names_the_known_limit_and_what_allows_it() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "searches nearby runs: cargo test --release")]
 fn an_accepted_fix_fails_again_if_the_scenario_reverts_it() {
     let folder = with_regression("1", "");
     assert_result(

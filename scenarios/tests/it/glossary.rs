@@ -41,7 +41,6 @@ const SEARCHES: &[(&str, &str)] = &[
 ];
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "loads the catalog many times: cargo test --release")]
 fn a_term_finds_its_lesson_among_the_first_three() {
     let folder = Folder::new("glossary-list");
     for (words, lesson) in SEARCHES {
@@ -52,7 +51,6 @@ fn a_term_finds_its_lesson_among_the_first_three() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "loads the catalog many times: cargo test --release")]
 fn explain_answers_in_the_language_of_the_option_or_else_of_the_name() {
     let folder = Folder::new("glossary-explain");
     for (arguments, part) in [

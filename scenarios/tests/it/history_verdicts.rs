@@ -230,7 +230,6 @@ fn long_register(stale: usize) -> (String, usize) {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "a long history: cargo test --release")]
 fn the_contradiction_of_a_long_history_is_located() {
     for stale in [500, 11_000] {
         let (text, line) = long_register(stale);

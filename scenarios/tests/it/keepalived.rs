@@ -25,7 +25,6 @@ fn assert_conformity(recording: &Value, flags: &str, code: i32, part: &str) {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn vrrp_conforms_to_all_recordings() {
     let files = std::fs::read_dir(RECORDINGS).unwrap().map(|entry| entry.unwrap().path());
     let output =
@@ -43,7 +42,6 @@ fn vrrp_does_not_conform_with_another_skew() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "long runs: cargo test --release")]
 fn vrrp_has_the_outage_only_if_the_winner_advertises_first() {
     let mut changed = recording("cut-winner-first");
     changed["config"]["higher_prio_send_advert"] = json!(true);
@@ -51,7 +49,6 @@ fn vrrp_has_the_outage_only_if_the_winner_advertises_first() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "long runs: cargo test --release")]
 fn vrrp_compares_priorities_and_the_timer_after_a_cut() {
     let mut changed = recording("track-weight");
     changed["config"]["weight"] = json!(-80);

@@ -4,13 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use reports::figure::{Options, Preset, render};
+use reports::figure::{Figure, Options, Preset, render};
 use reports::lang::{self, Language, Table, Translator, translate};
-use scenarios::{Lang, Scenario, Translations, run};
+use scenarios::{Lang, Scenario, Translations};
 use serde_json::json;
-use sim_engine::Recording;
 
-use crate::figures::report_of;
+use crate::every_run::Drawn;
 use crate::folder::Folder;
 use crate::selection::{scenarios, systems};
 
@@ -57,29 +56,31 @@ fn titles_lessons_captions_and_invariants_are_translated() {
     assert_eq!(lang::untranslated(), [""; 0], "see docs/reference/translations.md");
 }
 
-#[test]
-fn the_first_scenario_of_each_protocol_and_all_lessons_are_translated_and_fit() {
-    let chinese = chinese();
-    let mut protocols = BTreeSet::new();
-    let mut defects = Vec::new();
-    for scenario in translated(&chinese) {
-        let prepared = &systems(scenario)[0];
-        let has_lesson = scenario.file.figure_texts().next().is_some() && !cfg!(unoptimized);
-        let is_first = protocols.insert(prepared.protocol);
-        if !is_first && !has_lesson {
-            continue;
-        }
-        let _language = chinese.enter(Some(scenario));
-        let report = report_of(prepared, run(prepared, scenario.seed(), Recording::Everything));
-        let presets = [Preset::Figure].into_iter().chain(is_first.then_some(Preset::Slide));
-        let figures: Vec<_> = presets.map(|preset| render(&report, &Options::on(preset))).collect();
-        let overlaps = figures.into_iter().flat_map(|it| [it.labels_omitted, it.collisions]);
-        let text = reports::terminal(&report, false);
-        let long = text.lines().filter(|line| lang::columns(line) > 100).map(str::to_owned);
-        let found = overlaps.flatten().chain(long).chain(lang::untranslated());
-        defects.extend(found.map(|defect| format!("{}: {defect}", scenario.label())));
+/// The first scenario of each protocol and all lessons are translated, and their texts fit.
+pub(crate) fn check_chinese(drawn: &Drawn) {
+    thread_local! {
+        static CHINESE: Translations = chinese();
     }
-    assert_eq!(defects, [""; 0]);
+    let Drawn { scenario, prepared, report, .. } = drawn;
+    let has_lesson = scenario.file.figure_texts().next().is_some();
+    let is_of_protocol = |other: &&Scenario| other.file.systems[0].protocol == prepared.protocol;
+    let first = scenarios().iter().find(is_of_protocol);
+    let is_first = first.is_some_and(|first| first.label() == scenario.label());
+    if prepared.system != scenario.systems()[0] || !(is_first || has_lesson) {
+        return;
+    }
+    let _language = CHINESE.with(|chinese| chinese.enter(Some(scenario)));
+    let mut presets = vec![Preset::Figure];
+    if is_first {
+        presets.push(Preset::Slide);
+    }
+    for preset in presets {
+        let Figure { labels_omitted, collisions, .. } = render(report, &Options::on(preset));
+        assert_eq!([labels_omitted, collisions].concat(), [""; 0], "{preset:?}");
+    }
+    let text = reports::terminal(report, false);
+    assert_eq!(text.lines().find(|line| lang::columns(line) > 100), None);
+    assert_eq!(lang::untranslated(), [""; 0]);
 }
 
 #[test]

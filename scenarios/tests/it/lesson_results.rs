@@ -9,8 +9,8 @@ use reports::formats::{LessonText, terminal_of_lesson};
 use scenarios::{Scenario, prepare};
 use sim_engine::Meaning;
 
+use crate::every_run::Drawn;
 use crate::folder::{Folder, assert_result};
-use crate::selection::{sample, systems};
 
 /// The output of a command on one line.
 fn printed(folder: &Folder, words: &str) -> String {
@@ -24,23 +24,19 @@ fn svg_of(name: &str) -> String {
     render(&recorded(&prepared, scenario.seed(), String::new()), &Options::default()).svg
 }
 
-#[test]
-fn each_lesson_with_decisive_events_has_a_result() {
-    let form = LessonText { has_result: true, is_title_the_result: false, is_brief: true };
-    for scenario in sample().filter(|scenario| scenario.file.has_figure()) {
-        let figure = &scenario.value()["figure"];
-        if !figure["shows"].is_array() || scenario.label().contains('@') {
-            continue;
-        }
-        for prepared in systems(scenario) {
-            let report = recorded(&prepared, scenario.seed(), String::new());
-            let meanings = report.trace.meanings(&report.trace.events[0]);
-            let is_filled = meanings.iter().any(|it| matches!(it, Meaning::Concludes(_)));
-            assert_eq!(is_filled, figure["result"].is_string(), "{}", scenario.label());
-            let text = terminal_of_lesson(&report, &Story::of(&report), form, false);
-            assert!(text.contains("\n  result"), "{text}");
-        }
+/// A lesson with decisive events has a result.
+pub(crate) fn check_result(drawn: &Drawn) {
+    let Drawn { scenario, report, .. } = drawn;
+    let figure = &scenario.value()["figure"];
+    if !scenario.file.has_figure() || !figure["shows"].is_array() {
+        return;
     }
+    let meanings = report.trace.meanings(&report.trace.events[0]);
+    let is_filled = meanings.iter().any(|it| matches!(it, Meaning::Concludes(_)));
+    assert_eq!(is_filled, figure["result"].is_string(), "a placeholder of the result has no value");
+    let form = LessonText { has_result: true, is_title_the_result: false, is_brief: true };
+    let text = terminal_of_lesson(report, &Story::of(report), form, false);
+    assert!(text.contains("\n  result"), "{text}");
 }
 
 #[test]

@@ -8,8 +8,8 @@ use scenarios::{Scenario, catalog, prepare};
 use serde_json::{Value, json};
 use sim_engine::{EventKind, Instant, Meaning, TraceEvent};
 
+use crate::every_run::Drawn;
 use crate::folder::{Folder, assert_result};
-use crate::selection::{sample, systems};
 
 /// The families and the ends of names of scenarios that search or measure, and teach nothing.
 fn is_teaching(file: &Value) -> bool {
@@ -75,33 +75,23 @@ fn missing(report: &Report, event: &TraceEvent, svg: &str) -> Option<String> {
     absent.next().map(str::to_owned).or((!is_drawn).then(|| format!("{:?}", event.what)))
 }
 
-#[test]
-fn each_teaching_scenario_has_a_lesson_and_its_figure_shows_it() {
-    let mut failures = Vec::new();
-    for scenario in sample().filter(|scenario| !scenario.label().contains('@')) {
-        let name = scenario.label();
-        let file = file_of(&scenario.label());
-        let has_timeline =
-            scenario.file.chart_figure().is_none() && !scenario.file.has_comparison_figure();
-        if !is_teaching(&file) || !has_timeline {
-            continue;
-        }
-        for prepared in systems(scenario) {
-            let report = partitura::run::recorded(&prepared, scenario.seed(), String::new());
-            let is_decisive = |event: &&TraceEvent| {
-                let mut meanings = report.trace.meanings(event).iter();
-                meanings.any(|meaning| matches!(meaning, Meaning::Decisive { .. }))
-            };
-            let decisive: Vec<_> = report.trace.events.iter().filter(is_decisive).collect();
-            if decisive.is_empty() {
-                failures.push(format!("{name} {}: no decisive event", report.system));
-            }
-            let svg = render(&report, &Options::default()).svg;
-            let absent = decisive.into_iter().filter_map(|event| missing(&report, event, &svg));
-            failures.extend(absent.map(|what| format!("{name} {}: {what}", report.system)));
-        }
+/// A teaching scenario names its decisive events, and its figure shows them.
+pub(crate) fn check_decisive_events(drawn: &Drawn) {
+    let Drawn { scenario, report, figure, .. } = drawn;
+    let has_timeline =
+        scenario.file.chart_figure().is_none() && !scenario.file.has_comparison_figure();
+    let is_test_case = scenario.variant.is_some() && !scenario.file.has_figure();
+    if !is_teaching(scenario.value()) || !has_timeline || is_test_case {
+        return;
     }
-    assert!(failures.is_empty(), "{}", failures.join("\n"));
+    let is_decisive = |event: &&TraceEvent| {
+        let mut meanings = report.trace.meanings(event).iter();
+        meanings.any(|meaning| matches!(meaning, Meaning::Decisive { .. }))
+    };
+    let decisive: Vec<_> = report.trace.events.iter().filter(is_decisive).collect();
+    assert!(!decisive.is_empty(), "no decisive event");
+    let absent = decisive.into_iter().filter_map(|event| missing(report, event, &figure.svg));
+    assert_eq!(absent.collect::<Vec<_>>(), [""; 0], "the figure lacks these");
 }
 
 /// A Raft election with a write, and this `figure`.

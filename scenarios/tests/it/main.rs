@@ -1,4 +1,9 @@
 //! The integration tests of scenarios and of the command line, in one binary.
+//!
+//! They take ten times as long without optimization, so only `cargo test --profile quick` and
+//! `cargo test --release` contain them. `../smoke.rs` has the tests for any build.
+
+#![cfg(any(not(unoptimized), clippy))]
 
 mod folder;
 mod mutation;
@@ -21,6 +26,7 @@ mod conform_staging;
 mod consul;
 mod defaults;
 mod engine_file;
+mod every_run;
 mod exemptions;
 mod explore;
 mod figures;

@@ -178,7 +178,6 @@ fn stated_code(command: &str) -> i32 {
 
 #[test]
 #[cfg(unix)]
-#[cfg_attr(unoptimized, ignore = "runs a hundred commands: cargo test --release")]
 fn the_commands_of_the_pages_run() {
     let mut failures = Vec::new();
     let mut count = 0;

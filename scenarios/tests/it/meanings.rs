@@ -9,9 +9,10 @@ use reports::{Report, Story};
 use scenarios::{Scenario, prepare, run};
 use sim_engine::{Fact, Meaning, NodeId, Payload, Recording, Timer};
 
+use crate::every_run::Drawn;
 use crate::figures::report_of;
 use crate::rewording::reworded;
-use crate::selection::{every_system, only, systems};
+use crate::selection::{only, systems};
 
 /// Scenarios whose figures need meanings, each other ones.
 const FIGURES: [&str; 13] = [
@@ -44,9 +45,12 @@ fn without_meanings(report: &Report) -> Report {
 
 /// The steps of a run and the shapes of its figure, without words and positions.
 fn marks(report: &Report) -> Vec<String> {
+    marks_in(report, &render(report, &Options::default()).svg)
+}
+
+fn marks_in(report: &Report, svg: &str) -> Vec<String> {
     const KEPT: [&str; 7] =
         ["id", "class", "data-state", "data-to", "data-fill", "data-stroke", "stroke-dasharray"];
-    let svg = render(report, &Options::default()).svg;
     let shape = |element: &str| {
         let (tag, _) = element.split_once(' ')?;
         let value = |name| element.split(&format!(" {name}=\"")).nth(1)?.split('"').next();
@@ -99,20 +103,14 @@ fn marks_depend_on_meanings_and_not_on_words() {
     }
 }
 
-#[test]
-#[cfg_attr(unoptimized, ignore = "draws the catalog twice: cargo test --release")]
-fn rewording_changes_no_mark_in_the_catalog() {
-    let mut changed = Vec::new();
+/// Other words change no mark of a run.
+pub(crate) fn check_rewording(drawn: &Drawn) {
     // Variants repeat the words of their scenario; `PARTITURA_ONLY=` adds them.
-    let is_drawn = |scenario: &Scenario| scenario.variant.is_none() || only().is_some();
-    for (scenario, prepared) in every_system().filter(|(scenario, _)| is_drawn(scenario)) {
-        let report = report_of(&prepared, run(&prepared, scenario.seed(), Recording::Everything));
-        let difference = difference(&marks(&report), &marks(&reworded(&report)));
-        if !difference.is_empty() {
-            changed.push(format!("{} {}: {difference:?}", report.scenario, report.system));
-        }
+    if drawn.scenario.variant.is_some() && only().is_none() {
+        return;
     }
-    assert!(changed.is_empty(), "{changed:#?}");
+    let original = marks_in(&drawn.report, &drawn.figure.svg);
+    assert_eq!(difference(&original, &marks(&reworded(&drawn.report))), [""; 0]);
 }
 
 /// All numbers that a comparison measures.

@@ -4,14 +4,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use reports::Report;
 use reports::measure::{Measured, WriteState};
 use scenarios::{Prepared, Run, Scenario, measure, prepare, run};
 use sim_engine::{
-    Duration, Ending, EventKind, Instant, Key, NodeId, NodeView, Operation, Recording, Reply, Tone,
-    Trace,
+    Duration, Ending, EventKind, Instant, Key, NodeId, NodeView, Operation, Outcome, Recording,
+    Reply, Tone, Trace,
 };
 
-use crate::selection::{sampled_systems, systems};
+use crate::every_run::Drawn;
+use crate::selection::systems;
 
 /// An operation as the events of a trace show it.
 #[derive(Clone, Debug)]
@@ -39,9 +41,9 @@ impl Call {
 }
 
 /// The operations of a run that ends at `over`.
-fn calls(run: &Run, over: Instant) -> Vec<Call> {
+fn calls(trace: &Trace, over: Instant) -> Vec<Call> {
     let mut calls: Vec<Call> = Vec::new();
-    for event in &run.trace.events {
+    for event in &trace.events {
         let is_open = |call: &&mut Call| {
             Some(call.client) == event.node && call.ending.is_none() && !call.is_abandoned
         };
@@ -199,11 +201,10 @@ fn count(items: impl Iterator) -> u64 {
 }
 
 /// Compares the numbers of one run.
-fn check_run(scenario: &Scenario, prepared: &Prepared, run: &Run) {
+fn check_run(scenario: &Scenario, prepared: &Prepared, outcome: &Outcome, trace: &Trace) {
     let name = format!("{} {}", prepared.scenario, prepared.system);
     let duration = Instant::ZERO + scenario.file.duration;
-    let outcome = &run.outcome;
-    let calls = calls(run, duration);
+    let calls = calls(trace, duration);
     let own = &outcome.measurements;
     let ok = count(calls.iter().filter(|call| call.is_ok()));
     let failed = count(calls.iter().filter(|call| matches!(call.ending, Some(Ending::Failed(_)))));
@@ -211,7 +212,7 @@ fn check_run(scenario: &Scenario, prepared: &Prepared, run: &Run) {
     let unknown = count(calls.iter()) - ok - failed;
     assert_eq!([counts.ok, counts.failed, counts.unknown], [ok, failed, unknown], "{name}");
     let events =
-        |fits: fn(&EventKind) -> bool| count(run.trace.events.iter().filter(|e| fits(&e.what)));
+        |fits: fn(&EventKind) -> bool| count(trace.events.iter().filter(|e| fits(&e.what)));
     let sent = events(|what| matches!(what, EventKind::Sent { .. } | EventKind::Duplicated { .. }));
     let delivered = events(|what| matches!(what, EventKind::Delivered { .. }));
     let dropped = events(|what| matches!(what, EventKind::Dropped { .. }));
@@ -223,25 +224,20 @@ fn check_run(scenario: &Scenario, prepared: &Prepared, run: &Run) {
     if matches!(prepared.protocol, "redis-cluster" | "multi-raft" | "hbase") {
         check_leaders_of_shards(&name, prepared, outcome.seed, duration);
     } else {
-        assert_eq!([own.two_leaders, own.leaderless], leadership(&run.trace, duration), "{name}");
+        assert_eq!([own.two_leaders, own.leaderless], leadership(trace, duration), "{name}");
     }
     check_outage(&name, &calls, prepared.refusals, own.unavailable);
 }
 
-#[test]
-fn numbers_of_runs_follow_from_their_events() {
-    for (scenario, prepared) in sampled_systems() {
-        check_run(
-            scenario,
-            &prepared,
-            &run(&prepared, scenario.seed(), Recording::Ring(usize::MAX)),
-        );
-    }
+/// The numbers of a run follow from its events.
+pub(crate) fn check_numbers(drawn: &Drawn) {
+    let Report { outcome, trace, .. } = &drawn.report;
+    check_run(drawn.scenario, &drawn.prepared, outcome, trace);
 }
 
 /// Compares the numbers of a comparison whose workload writes each key once.
 fn check_comparison(name: &str, run: &Run, measured: &Measured) {
-    let calls = calls(run, Instant::ZERO + run.outcome.simulated);
+    let calls = calls(&run.trace, Instant::ZERO + run.outcome.simulated);
     let written = |call: &Call| match call.operation {
         Operation::Write { key, value } => Some((key, (value, call.over, call.is_ok()))),
         _ => None,
@@ -281,7 +277,7 @@ fn numbers_of_comparisons_follow_from_their_events() {
     let scenario = Scenario::load("one-partition-six-systems").unwrap();
     for prepared in systems(&scenario) {
         let (run, measured) = measure(&scenario, &prepared, 3).unwrap();
-        check_run(&scenario, &prepared, &run);
+        check_run(&scenario, &prepared, &run.outcome, &run.trace);
         check_comparison(&prepared.system, &run, &measured);
     }
 }

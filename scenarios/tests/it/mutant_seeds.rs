@@ -147,8 +147,7 @@ fn generated_seeds_catch_each_mutant_and_violate_each_invariant() {
             renew(protocol, &mut catches);
             lines.extend(catches.iter().map(Catch::line));
         } else {
-            let sample = if cfg!(unoptimized) { 1 } else { catches.len() };
-            for catch in catches.iter().take(sample) {
+            for catch in &catches {
                 assert!(catch.holds(protocol), "{catch:?}: {HINT}");
             }
         }

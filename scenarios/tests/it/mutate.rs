@@ -3,7 +3,7 @@
 use crate::mutation::{Answer, answer, file};
 
 /// The number of files; the example `mutate_files` tries more.
-const FILES: u64 = crate::selection::scaled(300, 3_000);
+const FILES: u64 = 3_000;
 
 #[test]
 fn changed_file_does_not_cause_a_panic() {

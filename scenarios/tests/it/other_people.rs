@@ -164,6 +164,7 @@ fn an_export_replaces_neither_an_input_nor_another_export() {
 }
 
 #[test]
+#[cfg(unix)]
 fn an_export_can_go_to_a_pipe() {
     let (code, out, _) = folder_with(&small()).texts("s.json --no-files --export svg=/dev/stdout");
     assert!(code == 0 && out.starts_with("<svg"), "{out}");

@@ -122,7 +122,6 @@ fn halving(setting: &str, value: &str) -> String {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn a_scripted_outage_shrinks_if_the_setting_of_its_wait_is_halved() {
     let experiments: Vec<Value> =
         serde_json::from_str(include_str!("../testdata/outages/waits.json")).unwrap();
@@ -162,7 +161,6 @@ fn seeds() -> Range<u64> {
 /// Another setting changes the whole run, and so the number of outages: only the mean length of a
 /// part can be compared. A setting that cannot be halved is not proved.
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn waits_under_random_faults_shrink_if_their_settings_are_halved() {
     let mut all_named = 0.0;
     let mut all_proved = 0.0;
@@ -192,7 +190,6 @@ fn waits_under_random_faults_shrink_if_their_settings_are_halved() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn random_faults_leave_little_unexplained() {
     for scenario in CHAOS {
         let outages = Outages::of(scenario, &[], 0..12);

@@ -27,7 +27,6 @@ fn size(folder: &Folder, file: &str) -> [u32; 2] {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "draws pixels: cargo test --release")]
 fn a_picture_shows_the_figure_the_comparison_or_a_chart() {
     let folder = Folder::new("pictures");
     let (code, _, notes) =

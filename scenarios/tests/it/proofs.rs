@@ -59,7 +59,6 @@ fn defects(report: &Report, invariant: &str) -> Vec<String> {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "a figure for each mutant: cargo test --release")]
 fn the_stored_failure_of_each_mutant_has_a_proof() {
     let mut wrong = Vec::new();
     for line in include_str!("../mutant-seeds.txt").lines() {

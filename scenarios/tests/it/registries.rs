@@ -6,7 +6,6 @@ use scenarios::Scenario;
 use serde_json::{Value, json};
 
 use crate::folder::{Folder, assert_result};
-use crate::selection::scaled;
 use crate::told::Told;
 
 /// By then Eureka's servers have counted their instances.
@@ -55,12 +54,10 @@ fn eureka_lists_a_dead_instance_for_180_to_300_s_after_its_last_renewal() {
         (told.times("c", "unlisted", "instance=i1")[0].as_millis() - last_renewal.as_millis())
             / 1_000
     };
-    let times: Vec<u64> = (0..scaled(3, 100)).map(listed).collect();
+    let times: Vec<u64> = (0..100).map(listed).collect();
     assert!(times.iter().all(|seconds| (180..=300).contains(seconds)), "{times:?}");
-    if !cfg!(unoptimized) {
-        // Each of the three periods must add its part.
-        assert!(times.iter().min() < Some(&210) && times.iter().max() > Some(&270), "{times:?}");
-    }
+    // Each of the three periods must add its part.
+    assert!(times.iter().min() < Some(&210) && times.iter().max() > Some(&270), "{times:?}");
 }
 
 #[test]
@@ -98,7 +95,6 @@ fn a_crash_shows_after_gossip_or_a_session_and_a_stop_at_once() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "long runs: cargo test --release")]
 fn registries_in_a_minority_refuse_what_needs_a_majority() {
     let (code, out, notes) =
         Folder::new("registry").texts("registry-same-faults --no-files --format json");

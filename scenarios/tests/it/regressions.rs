@@ -50,7 +50,6 @@ fn shrunk(folder: &Folder, words: &str) -> Value {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "searches nearby runs: cargo test --release")]
 fn a_violation_is_found_near_a_changed_run() {
     assert_result(&with(&stale_read()), "replay f.json", 1, "violated again at 1874.21 ms:");
     let folder = with(&slower(stale_read()));
@@ -67,7 +66,6 @@ fn a_violation_is_found_near_a_changed_run() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "searches nearby runs: cargo test --release")]
 fn a_file_has_its_digest_and_time_after_the_violation() {
     let mut failure = shrunk(&with(&stale_read()), "f.json");
     let time = |text: &Value| text.as_str().unwrap().split([' ', '.', 'm']).next().unwrap().parse();
@@ -83,7 +81,6 @@ fn a_file_has_its_digest_and_time_after_the_violation() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "searches nearby runs: cargo test --release")]
 fn mutants_of_several_families_are_found_after_a_change_of_their_delays() {
     for words in [
         "raft-vote-survives-crash --mutant vote-not-durable",
@@ -97,7 +94,6 @@ fn mutants_of_several_families_are_found_after_a_change_of_their_delays() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "searches nearby runs: cargo test --release")]
 fn another_invariant_fails_unless_the_file_allows_it() {
     let mut failure = stale_read();
     failure["invariant"] = json!("election-safety");
@@ -110,7 +106,6 @@ fn another_invariant_fails_unless_the_file_allows_it() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "searches nearby runs: cargo test --release")]
 fn a_run_that_judges_nothing_is_undecided_until_it_is_accepted() {
     let mut failure = stale_read();
     failure["run"]["operations"] = json!([]);
@@ -129,7 +124,6 @@ fn a_run_that_judges_nothing_is_undecided_until_it_is_accepted() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn a_known_limit_fails_until_it_is_accepted() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/findings/zookeeper-two-holders.json");
     let folder = with(&std::fs::read_to_string(path).unwrap().parse().unwrap());
@@ -140,7 +134,6 @@ fn a_known_limit_fails_until_it_is_accepted() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn a_known_limit_is_found_near_a_file_that_does_not_state_its_cause() {
     let text = include_str!("../../../docs/findings/zookeeper-two-holders.json");
     let mut failure: Value = text.parse().unwrap();
@@ -163,7 +156,6 @@ fn a_failure_file_can_be_larger_than_a_scenario() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many steps: cargo test --release")]
 fn a_run_with_more_steps_than_a_file_can_list_is_replayed() {
     let mut scenario = stale_read()["run"].take();
     let span = json!({"min": "1ms", "max": "2ms"});

@@ -76,7 +76,6 @@ fn merge_without_any_shard_is_undecided_and_leaves_no_earlier_results() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "searches nearby runs: cargo test --release")]
 fn failed_regression_reaches_all_results_of_merge() {
     let folder = Folder::new("regression");
     folder.run(&format!("{FAILING} --shard 1/6 --out found"));

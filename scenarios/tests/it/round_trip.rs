@@ -9,7 +9,7 @@ use scenarios::{Problem, Scenario, concrete, prepare, randomized, run};
 use serde_json::Value;
 use sim_engine::{Digest, Recording};
 
-use crate::selection::{is_protocol_selected, protocols, scaled};
+use crate::selection::{is_protocol_selected, protocols};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
@@ -38,7 +38,6 @@ fn digest(scenario: &Scenario, system: &str, seed: u64) -> Result<Digest, Proble
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "a run for each setting: cargo test --release")]
 fn each_default_of_the_reference_is_a_setting_that_changes_nothing() {
     let mut wrong = Vec::new();
     for protocol in protocols().map(|entry| entry.name) {
@@ -76,13 +75,12 @@ fn an_option_in_its_own_unit_survives_a_later_change() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn a_run_with_random_settings_repeats_from_its_file() {
     for judged in JUDGED.iter().filter(|judged| is_protocol_selected(judged.protocol)) {
         // Options can follow the name.
         let scenario = Scenario::load(judged.scenario.split(' ').next().unwrap()).unwrap();
         for system in scenario.systems() {
-            for seed in 0..scaled(1, 12) {
+            for seed in 0..12 {
                 let drawn = randomized(&scenario, system, None, seed).unwrap();
                 let text = concrete(&drawn.scenario, &drawn.prepared, seed).unwrap().to_string();
                 let written = Scenario::parse("written.json", &text);

@@ -36,7 +36,6 @@ fn a_fact_is_demanded_only_of_enough_random_seeds() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn clients_without_operations_fail_in_a_sample_of_any_size() {
     let folder = with_chaos();
     for (scenario, invariant) in [

@@ -9,8 +9,6 @@ use jsonschema::Validator;
 use scenarios::{Scenario, catalog, prepare};
 use serde_json::Value;
 
-use crate::selection::scaled;
-
 fn validator() -> Validator {
     let schema: Value = serde_json::from_str(&scenarios::schema()).unwrap();
     assert!(jsonschema::meta::is_valid(&schema), "the schema is no schema");
@@ -101,8 +99,7 @@ fn is_accepted(file: &Value) -> bool {
 fn unknown_field_is_rejected_everywhere() {
     let validator = validator();
     let mut tried = BTreeSet::new();
-    let stride = scaled(10, 1);
-    for (name, file) in every_file().step_by(usize::try_from(stride).unwrap()) {
+    for (name, file) in every_file() {
         let mut pointers = Vec::new();
         objects(&file, "", &mut pointers);
         for place in pointers {
@@ -126,7 +123,7 @@ fn unknown_field_is_rejected_everywhere() {
         }
     }
     let tried = u64::try_from(tried.len()).unwrap();
-    assert!(tried > 500 / stride, "only {tried} objects");
+    assert!(tried > 500, "only {tried} objects");
 }
 
 #[test]

@@ -1,10 +1,6 @@
-//! The scenarios that tests of the whole catalog run. `PARTITURA_ONLY=zab cargo test` restricts
+//! The scenarios that tests of the whole catalog run. The variable `PARTITURA_ONLY=zab` restricts
 //! them to those with that word in their name, family or protocol.
-//!
-//! Unoptimized code is ten times slower. There, expensive checks take a sample of the catalog, and
-//! searches over many seeds are ignored. `cargo test --release` runs everything.
 
-use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use scenarios::family::JUDGED;
@@ -70,23 +66,4 @@ pub(crate) fn systems(scenario: &Scenario) -> Vec<Prepared> {
 /// All systems of the selected scenarios.
 pub(crate) fn every_system() -> impl Iterator<Item = (&'static Scenario, Prepared)> {
     scenarios().iter().flat_map(|it| systems(it).into_iter().map(move |system| (it, system)))
-}
-
-/// `few` in an unoptimized build, otherwise `many`.
-pub(crate) const fn scaled(few: u64, many: u64) -> u64 {
-    if cfg!(unoptimized) { few } else { many }
-}
-
-/// The selected scenarios. In an unoptimized build, only the first one of each family.
-pub(crate) fn sample() -> impl Iterator<Item = &'static Scenario> {
-    let mut families = BTreeSet::new();
-    scenarios()
-        .iter()
-        .filter(move |scenario| families.insert(scenario.family()) || !cfg!(unoptimized))
-}
-
-/// All systems of the [`sample`].
-pub(crate) fn sampled_systems() -> impl Iterator<Item = (&'static Scenario, Prepared)> {
-    sample()
-        .flat_map(|scenario| systems(scenario).into_iter().map(move |system| (scenario, system)))
 }

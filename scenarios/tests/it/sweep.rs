@@ -3,7 +3,6 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
-use std::process::Output;
 use std::time::Duration;
 
 use serde_json::Value;
@@ -33,12 +32,6 @@ fn with_chaos(name: &str) -> Folder {
 }
 
 impl Folder {
-    pub(crate) fn texts(&self, words: &str) -> (i32, String, String) {
-        let Output { status, stdout, stderr } = self.run(words);
-        let text = |bytes| String::from_utf8(bytes).unwrap();
-        (status.code().unwrap(), text(stdout), text(stderr))
-    }
-
     /// The exit code and the summary without its timing.
     pub(crate) fn summary(&self, words: &str) -> (i32, Value) {
         let (code, out, notes) = self.texts(&format!("{words} --format json"));
@@ -74,7 +67,6 @@ fn results_do_not_depend_on_the_number_of_threads() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn shards_merge_into_the_whole() {
     let folder = with_chaos("shards");
     let whole = folder.summary(&format!("{VIOLATING} --out whole"));
@@ -128,7 +120,6 @@ fn tests_and_their_shards_end_with_one_verdict() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn an_interrupted_sweep_resumes() {
     let folder = with_chaos("resume");
     folder.run("sweep chaos.json --seeds 1 --out there");
@@ -190,7 +181,6 @@ fn fail_fast_stops_at_the_lowest_failing_seed() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "searches nearby runs: cargo test --release")]
 fn replay_reports_whether_the_violation_occurs_again() {
     let folder = with_chaos("failure");
     let (_, summary) = folder.summary(&format!("{VIOLATING} --out there --junit there.xml"));
@@ -368,15 +358,4 @@ fn shrink_writes_a_smaller_failure_file() {
             "{words}: {notes}"
         );
     }
-}
-
-#[test]
-fn only_an_unoptimized_long_search_prints_the_optimized_command() {
-    let folder = with_chaos("advice");
-    let long = "sweep chaos.json --seeds 900000 --no-files --budget 10ms";
-    let notes = folder.texts(long).2;
-    let is_command =
-        |line: &str| line.starts_with("  cargo run --release ") && line.ends_with(long);
-    assert_eq!(notes.lines().any(is_command), cfg!(unoptimized), "{notes}");
-    assert!(!folder.texts("sweep chaos.json --seeds 2 --no-files").2.contains("optimized"));
 }

@@ -180,7 +180,6 @@ fn keys_explain_the_marks_that_are_drawn() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "a long run: cargo test --release")]
 fn a_busy_run_is_drawn_with_its_fault() {
     let scenario = Scenario::load("one-partition-six-systems").unwrap();
     let quorum = prepare(&scenario, "quorum", None).unwrap();

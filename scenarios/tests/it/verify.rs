@@ -19,7 +19,6 @@ fn partitura(words: &str) -> (i32, String, String) {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn repeated_runs_are_equal() {
     let (code, out, notes) = partitura("verify raft-chaos --seeds 3..6");
     assert_eq!((code, notes.as_str()), (0, ""));
@@ -113,7 +112,6 @@ fn invalid_input_is_refused_before_the_first_run() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many runs: cargo test --release")]
 fn the_output_depends_on_neither_environment_nor_directory() {
     let commands = [
         "raft-chaos --seed 3 --no-files --format json",

@@ -52,7 +52,6 @@ fn collect_keys(value: &Value, path: &str, levels: usize, keys: &mut BTreeSet<St
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many commands: cargo test --release")]
 fn json_outputs_keep_their_keys_and_types() {
     for release in Release::with("outputs.json") {
         let folder = release.copy();

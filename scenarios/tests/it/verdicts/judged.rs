@@ -7,7 +7,6 @@ use crate::folder::Folder;
 use crate::selection::is_protocol_selected;
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "many seeds: cargo test --release")]
 fn main_properties_are_judged_in_70_percent_of_the_seeds() {
     let folder = Folder::new("judged");
     let mut too_rare = Vec::new();

@@ -16,7 +16,6 @@ fn the_hint_of_a_limited_run_suffices() {
 }
 
 #[test]
-#[cfg_attr(unoptimized, ignore = "a million events: cargo test --release")]
 fn the_limit_grows_with_a_drawn_duration() {
     let words = "sweep raft-chaos@etcd --randomize --seeds 94100462..94100463 --format json";
     assert_result(&Folder::new("drawn-limit"), words, 0, r#""limited": 0"#);

@@ -1,8 +1,7 @@
 //! Uses the public API of each release as a user's crate does. Compiling it is the test.
 //!
 //! ```sh
-//! cp Cargo.lock scenarios/tests/released-api/
-//! cargo check --manifest-path scenarios/tests/released-api/Cargo.toml
+//! cargo check -p released-api
 //! ```
 //!
 //! Struct literals name every field and matches name every variant: a new field or variant of a

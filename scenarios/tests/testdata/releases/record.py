@@ -75,7 +75,7 @@ def run(words: str, codes: tuple[int, ...] = (0, 1, 3), folder: Path = FOLDER) -
     environment = {"PATH": os.environ["PATH"], "GIT_DIR": os.devnull}
     done = subprocess.run(
         ["partitura", *words.split()],
-        executable=PROGRAM, cwd=folder, env=environment, capture_output=True, text=True, timeout=60,
+        executable=PROGRAM, cwd=folder, env=environment, capture_output=True, text=True, timeout=600,
     )
     assert done.returncode in codes, f"{words}: {done.stderr}"
     return done

@@ -41,12 +41,13 @@ fn a_fault_of_the_wall_clock_reaches_only_that_clock() -> Result<(), TestError> 
 }
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "the real clock is the subject")]
 fn other_threads_keep_the_real_clock() {
-    assert!(Instant::now().elapsed() < Duration::from_secs(50));
-    assert_ne!(SystemTime::now(), {
-        std::thread::park_timeout(Duration::from_millis(2));
-        SystemTime::now()
-    });
+    let start = Instant::now();
+    let date = SystemTime::now();
+    std::thread::sleep(Duration::from_millis(2));
+    assert!(start.elapsed() >= Duration::from_millis(2));
+    assert_ne!(SystemTime::now(), date);
 }
 
 #[test]
