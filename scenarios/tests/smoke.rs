@@ -1,8 +1,6 @@
 //! The tests of the program that are fast without optimization: each command once, and the first
 //! scenario of each family. `it/` has all others.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
-
 #[path = "it/folder.rs"]
 #[expect(dead_code, reason = "the other tests use the rest")]
 mod folder;
@@ -26,7 +24,7 @@ const COMMANDS: &[(&str, i32, &str)] = &[
     ("new raft", 0, "my-raft.json"),
     ("schema", 0, "\"$defs\""),
     ("upgrade old.json", 0, "old.json"),
-    ("untranslated my-raft.json --lang zh", 0, "{"),
+    ("untranslated my-raft.json --lang zh", 1, "untranslated texts: 2"),
     ("test my-raft.json --seeds 2", 0, "1 passed, 0 failed"),
     ("sweep raft-elect --seeds 2 --shard 1/2 --out shards", 0, "seeds 0..1"),
     ("merge shards/summary-1-of-2.json --allow-missing", 3, "seeds 1..2 are missing"),

@@ -21,6 +21,7 @@ struct Recorded {
 fn corrections(release: &Release, argument: &str) -> &'static [&'static str] {
     match argument {
         _ if release.has_format_1() => format_1::corrections(argument),
+        _ if !release.0.ends_with("e04fd88") => &[],
         // This run relies on a fencing of 5 s, where the other machine does not answer.
         "scenarios/qjm-deposed-stale-read.json" => &["config.connect_timeout=2500ms"],
         // This run relies on the times of PreVote, and on a retry that Consul does not make.

@@ -38,7 +38,7 @@ ABORTED_READ = """\
 """
 
 # A valid value for each kind of value in the help.
-SAMPLES = {"A..B": "0..1", "I/N": "1/2", "TIME": "1s", "N": "1", "S": "1", "BOOL": "yes", "SHARE": "1"}
+SAMPLES = {"A..B": "0..1", "I/N": "1/2", "TIME": "1s", "N": "1", "K": "1", "S": "1", "BOOL": "yes", "SHARE": "1"}
 
 # The JSON outputs: a command, and the file that it writes if the output is not printed.
 OUTPUTS = [
@@ -104,6 +104,13 @@ def accepted(words: str) -> list[str]:
     return re.findall(r"`([^`]+)`", refusal.partition("hint: there is")[2])
 
 
+def models() -> list[str]:
+    """The models and workloads in the help of `check-history`, whose refusal lists none since 0.1.3."""
+    table = run("check-history --help").stdout.partition("Models and their operations:")[2].partition("Consistency levels:")[0]
+    own, _, workloads = table.partition("Workloads of Maelstrom")
+    return re.findall(r"^  (\S+)", own, re.M) + re.findall(r"[a-z-]+", workloads.partition("\n")[2])
+
+
 def record_commands() -> dict[str, dict[str, list[str]]]:
     """For each command its flags, each with all values if they are enumerated, or else a sample."""
     names = re.findall(r"^  ([a-z-]+) ", run("--help").stdout.split("Arguments:")[0], re.M)
@@ -118,7 +125,7 @@ def record_commands() -> dict[str, dict[str, list[str]]]:
                 probe = f"{name} {flag} ? --help"
                 if kind in ("MODEL", "LEVEL", "FORMAT") and name == "check-history":
                     probe = f"{name} history.edn {flag} ?" + ("" if kind == "MODEL" else " --model kv")
-                values = accepted(probe) or [SAMPLES.get(kind, "x")]
+                values = accepted(probe) or (models() if kind == "MODEL" else [SAMPLES.get(kind, "x")])
             flags.update({spelling: values for spelling in (flag, short) if spelling})
         commands[name] = flags
     commands["completions"][""] = accepted("completions ?")
