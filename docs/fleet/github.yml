@@ -34,11 +34,10 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/download-artifact@v8
         with: { name: bin, path: bin }
-      # `merge` reports an exhausted budget (3).
       - run: |
           chmod +x bin/partitura
-          bin/partitura test simulations/*.json --slow --seeds "$SEEDS" --shard "$SHARD" \
-            --budget 20m --timeout 60s --out shards || exit $(($? == 3 ? 0 : $?))
+          bin/partitura test simulations --slow --seeds "$SEEDS" --shard "$SHARD" \
+            --budget 20m --allow-unfinished --timeout 60s --out shards
       - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:
@@ -56,15 +55,12 @@ jobs:
         with: { name: bin, path: bin }
       - uses: actions/download-artifact@v8
         with: { pattern: shard-*, merge-multiple: true, path: shards }
-      # Undecided (3) is only a warning if no shard is missing and each scenario has run a seed.
+      # An exhausted budget is a warning. Any other undecided result fails the job.
       - run: |
           chmod +x bin/partitura
-          shopt -s nullglob
-          code=0
-          bin/partitura merge shards/summary-*.json --allow-missing \
-            --out report --junit report/junit.xml || code=$?
-          ran='[.] | flatten | all(.seeds.run > 0 and .missing == null)'
-          [[ $code == 3 ]] && jq -e "$ran" report/summary.json &> /dev/null || exit "$code"
+          mkdir -p shards
+          bin/partitura merge shards --allow-missing --allow-unfinished \
+            --out report --junit report/junit.xml
       - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with: { name: report, path: report, overwrite: true }

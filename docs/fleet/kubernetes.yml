@@ -5,10 +5,10 @@
 #
 # When the first job has ended, start the second one:
 #
-#   kubectl patch job partitura-merge --patch '{"spec": {"suspend": false}}'
+#   kubectl patch job "partitura-merge-$(git rev-parse HEAD)" --patch '{"spec": {"suspend": false}}'
 apiVersion: batch/v1
 kind: Job
-metadata: { name: partitura-sweep }
+metadata: { name: partitura-sweep-$COMMIT }
 spec:
   completionMode: Indexed
   completions: 16
@@ -43,7 +43,7 @@ spec:
 ---
 apiVersion: batch/v1
 kind: Job
-metadata: { name: partitura-merge }
+metadata: { name: partitura-merge-$COMMIT }
 spec:
   suspend: true
   backoffLimit: 0
@@ -57,4 +57,4 @@ spec:
           volumeMounts: [{ name: results, mountPath: /results, subPath: "$COMMIT" }]
           workingDir: /results
           command: [sh, -c]
-          args: ["partitura merge $(find . -name 'summary-*-of-16.json') --allow-missing --out ."]
+          args: ["partitura merge . --allow-missing --out ."]

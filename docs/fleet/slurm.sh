@@ -32,4 +32,4 @@ for file in "$out"/shard-*.code; do
         exit "$code"
     fi
 done
-exec partitura merge "$out"/shard-*/summary-*.json --allow-missing --out "$out"
+exec partitura merge "$out" --allow-missing --out "$out"

@@ -156,7 +156,7 @@ pub(crate) fn log_offsets(history: &[Request]) -> Result<(), Anomaly> {
     check_kafka(&operations.collect::<Vec<_>>())
 }
 
-/// Reads reflect the updates that are due. `None` if no update is known to have taken effect.
+/// Reads reflect the updates that are due. `None` if no update was acknowledged.
 pub(crate) fn visibility(history: &[Request]) -> Result<Option<usize>, Breach> {
     let mut sends = BTreeMap::<_, Vec<_>>::new();
     for (at, send) in acknowledged(history) {
@@ -198,7 +198,7 @@ pub(crate) fn visibility(history: &[Request]) -> Result<Option<usize>, Breach> {
     let is_update = |(_, request): (usize, &Request)| {
         matches!(request.call, Call::Insert(_) | Call::Add(_) | Call::Log(KafkaCall::Send { .. }))
     };
-    Ok((acknowledged(history).any(is_update) || !sightings.is_empty()).then_some(reads))
+    Ok(acknowledged(history).any(is_update).then_some(reads))
 }
 
 /// An addition to a set that was not acknowledged, and the first read that returned its value.

@@ -70,7 +70,13 @@ pub enum ElasticsearchCommand {
     RetryFailed {},
 }
 
-impl sim_engine::Admin for ElasticsearchCommand {}
+impl sim_engine::Admin for ElasticsearchCommand {
+    fn rename_nodes(&mut self, rename: &mut dyn FnMut(&mut String)) {
+        if let Self::VotingConfigExclusions { nodes } = self {
+            nodes.iter_mut().for_each(rename);
+        }
+    }
+}
 
 impl fmt::Display for ElasticsearchCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

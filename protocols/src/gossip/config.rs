@@ -119,7 +119,13 @@ pub enum Admin {
     },
 }
 
-impl sim_engine::Admin for Admin {}
+impl sim_engine::Admin for Admin {
+    fn rename_nodes(&mut self, rename: &mut dyn FnMut(&mut String)) {
+        if let Self::Probe { member } = self {
+            rename(member);
+        }
+    }
+}
 
 impl fmt::Display for Admin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

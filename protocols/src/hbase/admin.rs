@@ -18,7 +18,11 @@ pub struct Admin {
     pub(super) destination: Option<String>,
 }
 
-impl sim_engine::Admin for Admin {}
+impl sim_engine::Admin for Admin {
+    fn rename_nodes(&mut self, rename: &mut dyn FnMut(&mut String)) {
+        self.destination.iter_mut().for_each(rename);
+    }
+}
 
 impl TryFrom<String> for Admin {
     type Error = String;

@@ -116,7 +116,22 @@ impl Admin {
     }
 }
 
-impl sim_engine::Admin for Admin {}
+impl sim_engine::Admin for Admin {
+    fn rename_nodes(&mut self, rename: &mut dyn FnMut(&mut String)) {
+        match self {
+            Self::Transfer { to: server }
+            | Self::AddVoter { server }
+            | Self::AddLearner { server }
+            | Self::Promote { server }
+            | Self::Demote { server }
+            | Self::Remove { server } => rename(server),
+            Self::Join { add, learn, remove, .. } => {
+                add.iter_mut().chain(learn).chain(remove).for_each(rename);
+            }
+            Self::Leave {} | Self::Snapshot {} => {}
+        }
+    }
+}
 
 impl fmt::Display for Admin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -18,7 +18,12 @@ pub enum Admin {
     WriteOff(Vec<String>),
 }
 
-impl sim_engine::Admin for Admin {}
+impl sim_engine::Admin for Admin {
+    fn rename_nodes(&mut self, rename: &mut dyn FnMut(&mut String)) {
+        let (Self::Add(names) | Self::Remove(names) | Self::WriteOff(names)) = self;
+        names.iter_mut().for_each(rename);
+    }
+}
 
 impl fmt::Display for Admin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -28,7 +28,13 @@ pub enum Command {
     Mute,
 }
 
-impl sim_engine::Admin for Command {}
+impl sim_engine::Admin for Command {
+    fn rename_nodes(&mut self, rename: &mut dyn FnMut(&mut String)) {
+        if let Self::Connect(server, _) = self {
+            rename(server);
+        }
+    }
+}
 
 fn number<T: std::str::FromStr>(word: &str) -> Result<T, String> {
     word.parse().map_err(|_| format!("expected a whole number; found `{word}`"))

@@ -8,22 +8,41 @@ use crate::report::is_about;
 /// The maximum number of annotations.
 const SHOWN_MAX: usize = 10;
 
-/// Workflow commands: one error per unmet expectation; warnings if a sweep is undecided.
+/// One annotation. Errors sort before warnings.
+#[derive(Debug)]
+struct Annotation {
+    is_warning: bool,
+    judgment: Judgment,
+    title: String,
+    text: String,
+}
+
+/// Workflow commands: one error per unmet expectation. A known failure is a warning, and so is a
+/// sweep that only lacks time.
 pub fn annotations(sweeps: &[SweepSummary]) -> String {
-    let replays =
-        replayed(sweeps).filter(|it| it.expectation != Judgment::Met || it.is_known_failure());
-    let mut all: Vec<_> = replays
-        .map(|it| (it.expectation, it.file.clone(), format!("{}\n{}", it.why, it.command)))
-        .collect();
-    for sweep in sweeps {
-        all.extend(
-            sweep.unmet.iter().map(|why| (sweep.expectation, sweep.label(), text(sweep, why))),
-        );
+    let mut all = Vec::new();
+    for file in replayed(sweeps) {
+        if file.expectation != Judgment::Met || file.is_known_failure() {
+            all.push(Annotation {
+                is_warning: file.is_known_failure(),
+                judgment: file.expectation,
+                title: file.file.clone(),
+                text: format!("{}\n{}", file.why, file.command),
+            });
+        }
     }
-    all.sort_by_key(|(judgment, ..)| *judgment);
+    for sweep in sweeps {
+        all.extend(sweep.unmet.iter().map(|why| Annotation {
+            is_warning: sweep.is_only_unfinished(),
+            judgment: sweep.expectation,
+            title: sweep.label(),
+            text: text(sweep, why),
+        }));
+    }
+    all.sort_by_key(|annotation| (annotation.is_warning, annotation.judgment));
     let mut out = String::new();
-    for (judgment, title, text) in all.iter().take(SHOWN_MAX) {
-        let level = if *judgment == Judgment::NotMet { "error" } else { "warning" };
+    for Annotation { is_warning, title, text, .. } in all.iter().take(SHOWN_MAX) {
+        let level = if *is_warning { "warning" } else { "error" };
         let _infallible = writeln!(out, "::{level} title={}::{}", property(title), data(text));
     }
     out

@@ -28,12 +28,14 @@ pub enum Gap {
     Suspended(String),
     /// No operation succeeded.
     NoSuccess,
+    /// No invariant had anything to check, and nothing else is expected.
+    NothingJudged,
 }
 
 impl Gap {
     /// True if it misses an expectation. Any other gap leaves progress unjudged.
     pub const fn is_miss(&self) -> bool {
-        !matches!(self, Self::Suspended(_) | Self::NoSuccess)
+        !matches!(self, Self::Suspended(_) | Self::NoSuccess | Self::NothingJudged)
     }
 }
 
@@ -49,18 +51,46 @@ impl fmt::Display for Gap {
             Self::IdleFault(kind) => write!(f, "the fault `{kind}` took effect in no seed"),
             Self::Suspended(name) => write!(f, "`{name}` was judged in no seed: it is suspended"),
             Self::NoSuccess => f.write_str("no operation succeeded in any seed"),
+            Self::NothingJudged => f.write_str("no invariant was judged in any seed"),
         }
     }
 }
 
 impl SweepSummary {
-    /// The gaps of a sweep that has passed: it has too few seeds to demand more.
+    /// What a sweep has not shown although it has passed: the gaps of a sample that is too small,
+    /// and the kinds of random faults that took no effect.
     pub fn notes(&self) -> Vec<String> {
         if !self.is_met() {
             return Vec::new();
         }
         let seeds = count(self.seeds.run, "seed");
-        self.gaps().iter().map(|gap| format!("{gap}; a sample of {seeds} is too small")).collect()
+        let gaps = self.gaps().into_iter();
+        let mut notes: Vec<String> =
+            gaps.map(|gap| format!("{gap}; a sample of {seeds} is too small")).collect();
+        // Random settings draw kinds that the scenario does not name.
+        let is_randomized = self.changes.iter().any(|change| change == "--randomize");
+        if self.has_random_faults() && !is_randomized {
+            for fault in self.faults.iter().filter(|fault| fault.effective == 0) {
+                if self.steps.iter().all(|step| step.kind != fault.kind) {
+                    notes.push(Gap::IdleFault(fault.kind.clone()).to_string());
+                }
+            }
+        }
+        notes
+    }
+
+    /// True if the result is undecided only because a budget has left seeds out. The seeds that
+    /// were run have shown all that is expected, or this is a shard, and `merge` checks that.
+    pub fn is_only_unfinished(&self) -> bool {
+        let has_open_runs =
+            self.limited > 0 || self.invariants.iter().any(|tally| tally.undecided > 0);
+        let has_seeds_left = self.seeds.run < self.seeds.to - self.seeds.from;
+        let has_shown_all = self.whole.is_some() || (self.seeds.run > 0 && self.gaps().is_empty());
+        self.is_undecided()
+            && self.missing.is_empty()
+            && has_seeds_left
+            && !has_open_runs
+            && has_shown_all
     }
 
     /// The expected facts that no seed emitted.
@@ -100,8 +130,20 @@ impl SweepSummary {
                 gaps.push(Gap::IdleFault(fault.kind.clone()));
             }
         }
+        if gaps.is_empty() && self.has_judged_nothing() {
+            gaps.push(Gap::NothingJudged);
+        }
         let (missed, unjudged): (Vec<_>, Vec<_>) = gaps.into_iter().partition(Gap::is_miss);
         [missed, unjudged].concat()
+    }
+
+    /// True if no invariant, expected fact or operation shows that the system has done anything.
+    fn has_judged_nothing(&self) -> bool {
+        let is_idle = |tally: &InvariantTally| tally.held + tally.violated + tally.undecided == 0;
+        self.invariants.iter().all(is_idle)
+            && self.violated.is_empty()
+            && self.expect.reaches.is_empty()
+            && self.operations.ok == 0
     }
 
     /// True if some seeds guarantee an invariant, but it neither held nor was violated.

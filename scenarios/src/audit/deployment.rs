@@ -20,7 +20,7 @@ pub(crate) struct Deployment {
     pub(crate) not_modeled: BTreeSet<String>,
     pub(crate) files_read: usize,
     /// The files in folders that describe no deployment.
-    pub(crate) files_skipped: usize,
+    pub(crate) files_skipped: Vec<String>,
 }
 
 /// A fact that no file shows, and that can turn the verdict.

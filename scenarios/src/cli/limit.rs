@@ -9,23 +9,55 @@ use crate::scenario::Randomized;
 const TRIAL_MAX: u64 = 10_000_000;
 /// The largest value of `events_max`.
 const LIMIT_MAX: u64 = 1_000_000_000;
+const NO_LIMIT_SUFFICES: &str = "at its rate so far, no `events_max` suffices; shorten `duration`";
 
-/// A note for a run that has stopped at its limit.
-pub(super) fn advice(system: &Randomized, stopped: &Outcome) -> String {
+/// The events of a run that has stopped at its limit.
+enum Need {
+    /// The whole run has this many.
+    Counted(u64),
+    /// It has this many if it continues at its rate so far.
+    Estimated(u64),
+}
+
+fn need(system: &Randomized, stopped: &Outcome) -> Need {
     let is_affordable = at_its_rate(system, stopped) < TRIAL_MAX && stopped.events < TRIAL_MAX;
     let trial = is_affordable.then(|| trial(system, stopped.seed)).flatten();
     let longest = trial.as_ref().unwrap_or(stopped);
-    if longest.stopped != Stopped::EventLimit {
-        let events = rounded_up(longest.events + 1);
-        return format!("note: the whole run needs `--set events_max={events}`\n");
+    if longest.stopped == Stopped::EventLimit {
+        Need::Estimated(at_its_rate(system, longest))
+    } else {
+        Need::Counted(longest.events)
     }
-    // The rate of a run varies with its faults.
-    let events = rounded_up(at_its_rate(system, longest).saturating_mul(2));
+}
+
+/// A note for a run that has stopped at its limit.
+pub(super) fn advice(system: &Randomized, stopped: &Outcome) -> String {
+    let events = match need(system, stopped) {
+        Need::Counted(events) => {
+            let events = rounded_up(events + 1);
+            return format!("note: the whole run needs `--set events_max={events}`\n");
+        }
+        // The rate of a run varies with its faults.
+        Need::Estimated(events) => rounded_up(events.saturating_mul(2)),
+    };
     if events > LIMIT_MAX {
-        return "note: at its rate so far, no `events_max` suffices; shorten `duration`\n"
-            .to_owned();
+        return format!("note: {NO_LIMIT_SUFFICES}\n");
     }
     format!("note: `--set events_max={events}` allows the whole run twice its rate so far\n")
+}
+
+/// A sentence for a sweep, from some of its runs that have stopped at the limit.
+pub(super) fn advice_for_sweep(runs: &[(Randomized, Outcome)]) -> Option<String> {
+    let events = |(system, stopped): &(Randomized, Outcome)| match need(system, stopped) {
+        Need::Counted(events) | Need::Estimated(events) => (events, stopped.seed),
+    };
+    let (most, seed) = runs.iter().map(events).max()?;
+    // Other seeds have other faults.
+    let events = rounded_up(most.saturating_mul(3));
+    if events > LIMIT_MAX {
+        return Some(NO_LIMIT_SUFFICES.to_owned());
+    }
+    Some(format!("`--set events_max={events}` allows three times the events of seed {seed}"))
 }
 
 /// The same run with a higher limit, without a recording.

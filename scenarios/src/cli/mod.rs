@@ -1,5 +1,6 @@
 //! The command line: the only place that prints.
 
+mod account;
 mod advice;
 mod answer;
 mod args;
@@ -16,6 +17,7 @@ mod glossary;
 mod help;
 mod index;
 mod input;
+mod interrupt;
 mod language;
 mod limit;
 mod manual;
@@ -36,6 +38,7 @@ mod records;
 mod reference;
 mod steps;
 mod trace;
+mod unjudged;
 
 pub use pages::{pages, reference_pages};
 

@@ -25,7 +25,7 @@ pub(crate) enum Passed {
     Completely,
     /// No read comes after the updates, so that a lost one would not show.
     WithoutFinalReads,
-    /// No update is known to have taken effect.
+    /// No update was acknowledged.
     WithoutUpdates,
     /// No client has read a log.
     WithoutPolls,

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use sim_engine::{DigestHasher, Payload};
 
 use super::digits;
+use super::storm::Lineage;
 
 /// Concurrent threads number their messages in any order, so labels and digests omit these fields.
 const NUMBERS: [&str; 2] = ["msg_id", "in_reply_to"];
@@ -24,6 +25,8 @@ pub(crate) struct Message {
     pub(super) body: Value,
     /// Identifies the message and its duplicates in the network.
     pub(super) nonce: u64,
+    /// `None` unless a server has sent it to a server or a service, or a service answers that.
+    pub(super) lineage: Option<Lineage>,
     /// The text, which keeps the order of fields and the digits of large numbers.
     line: String,
     has_id: bool,
@@ -33,7 +36,15 @@ impl Message {
     pub(super) fn new(src: &str, dest: &str, body: Value) -> Self {
         let text = digits::text(&body);
         let line = format!(r#"{{"src":{},"dest":{},"body":{text}}}"#, json!(src), json!(dest));
-        Self { src: src.to_owned(), dest: dest.to_owned(), body, nonce: 0, line, has_id: false }
+        Self {
+            src: src.to_owned(),
+            dest: dest.to_owned(),
+            body,
+            nonce: 0,
+            lineage: None,
+            line,
+            has_id: false,
+        }
     }
 
     /// Parses a line of a program. An error continues a sentence about the node.
@@ -52,7 +63,7 @@ impl Message {
         let body = fields.remove("body").ok_or_else(|| missing("`body`".to_owned()))?;
         let line = line.trim().to_owned();
         let has_id = fields.contains_key("id");
-        Ok(Self { src, dest, body, nonce: 0, line, has_id })
+        Ok(Self { src, dest, body, nonce: 0, lineage: None, line, has_id })
     }
 
     /// Returns the line for the receiver. Some parsers require the `id` that Maelstrom adds.
@@ -67,7 +78,7 @@ impl Message {
         if let Some(id) = self.body.get("msg_id") {
             body["in_reply_to"] = id.clone();
         }
-        Self::new(&self.dest, &self.src, body)
+        Self { lineage: self.lineage, ..Self::new(&self.dest, &self.src, body) }
     }
 
     pub(super) fn type_name(&self) -> &str {

@@ -26,6 +26,7 @@ mod record;
 mod results;
 mod server;
 mod services;
+mod storm;
 mod topology;
 mod transit;
 

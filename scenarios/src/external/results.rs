@@ -8,6 +8,7 @@ use sim_engine::{Duration, Ending, History, Instant, OperationRecord, Reply};
 
 use super::call::Call;
 use super::node::Session;
+use super::storm::Cascades;
 
 /// The name of the results among the logs of the servers.
 pub(super) const LOG: &str = "results";
@@ -28,6 +29,7 @@ pub(super) struct Tally {
     pub(super) dropped: u64,
     /// The checks that are undecided because the requests that they need did not succeed.
     pub(super) unserved_checks: u64,
+    pub(super) cascades: Cascades,
     pub(super) warnings: BTreeSet<String>,
     /// The failures that the lag of the simulator may have caused.
     pub(super) doubts: Vec<String>,

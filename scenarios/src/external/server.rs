@@ -11,6 +11,7 @@ use super::message::{Message, error, excerpt};
 use super::node::{Proxy, Step, Timer};
 use super::process::{Launcher, Process};
 use super::services::{SERVICES, Services};
+use super::storm::Lineage;
 use super::transit::Transit;
 
 /// The sender of `init` and `topology`.
@@ -39,6 +40,8 @@ pub(super) struct Server {
     delivered: u64,
     /// The sender of the message that the program is answering, if that is an error.
     complainant: Option<String>,
+    /// The lineage of the message that the program is answering.
+    cause: Option<Lineage>,
     /// The errors that it has sent in answer to errors.
     returned_errors: u64,
     /// It has been sent `init`.
@@ -78,6 +81,7 @@ impl Server {
             transit: Transit::default(),
             delivered: 0,
             complainant: None,
+            cause: None,
             returned_errors: 0,
             is_greeted: false,
             is_restarted,
@@ -179,6 +183,7 @@ impl Server {
 
     fn write(&mut self, message: &Message) {
         self.delivered += 1;
+        self.cause = message.lineage;
         self.process.write(&message.line(self.delivered));
     }
 
@@ -207,6 +212,10 @@ impl Server {
         }
         messages.sort_by_cached_key(|message| (message.dest.clone(), message.fingerprint()));
         self.count_returned_errors(step, &messages);
+        let mut passed_on: Vec<&mut Message> =
+            messages.iter_mut().filter(|message| is_among_servers(step, message)).collect();
+        let server_count = servers(step.cx.node_list()).len();
+        step.tally.cascades.add(self.cause.take(), &mut passed_on, server_count)?;
         let mut inputs = Vec::new();
         for message in messages {
             if message.dest == SETUP_CLIENT {

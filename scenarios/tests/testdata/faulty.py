@@ -28,6 +28,10 @@ def init(body):
 
 
 def add(body):
+    if BEHAVIOR == "storm":
+        for peer in peers:
+            post(peer, type="add", delta=body["delta"])
+        return
     if BEHAVIOR == "lonely":
         if not amounts:
             # A timer that never acts, and a lag that is the program's own.
@@ -76,6 +80,9 @@ def broadcast(body):
 
 
 def generate(body):
+    if BEHAVIOR == "half-dead":
+        threading.Thread(target=threading.Event().wait).start()
+        raise KeyError("no such field")
     if not is_ready:
         return {"type": "error", "code": 11}
     if BEHAVIOR == "long-numbers":

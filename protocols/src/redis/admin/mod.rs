@@ -184,7 +184,23 @@ impl Admin {
     }
 }
 
-impl sim_engine::Admin for Admin {}
+impl sim_engine::Admin for Admin {
+    fn rename_nodes(&mut self, rename: &mut dyn FnMut(&mut String)) {
+        match self {
+            Self::Replicaof { master: node, .. } | Self::Failover { to: Some(node), .. } => {
+                rename(node);
+            }
+            Self::Reshard(Reshard { from, to, .. }) => {
+                rename(from);
+                rename(to);
+            }
+            Self::Cli(line) | Self::RunLine(line) | Self::Slow { command: line, .. } => {
+                line.rename_node(rename);
+            }
+            _ => {}
+        }
+    }
+}
 
 impl fmt::Display for Admin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -231,7 +231,7 @@ impl<S: Server> Cluster<S> {
 
     /// Replays the failure files in a folder; see [`Test::regressions`].
     pub fn regressions(&self, folder: impl AsRef<Path>) -> Result<(), TestError> {
-        let files = failure_files(folder.as_ref())?;
+        let files = failure_files(folder.as_ref())?.files;
         let mutants: Vec<&str> = files.iter().filter_map(|file| mutant_of(file)).collect();
         Test::regressions(&self.registry(&mutants)?, folder)
     }

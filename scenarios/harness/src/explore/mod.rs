@@ -79,7 +79,7 @@ impl<'s> Search<'s> {
 
     /// Checks the request, and refuses one without a time limit that would take too long.
     pub fn estimate(&self, workers: &Workers) -> Result<Estimate, Problem> {
-        let walk = self.walk(&|_| ())?;
+        let walk = self.walk(workers, &|_| ())?;
         if walk.prepared.is_external() {
             let what = "the runs of an external program cannot be explored";
             return Err(Problem::new(what).hint("`sweep` tries random faults".to_owned()));
@@ -116,7 +116,7 @@ impl<'s> Search<'s> {
         workers: &Workers,
         on_run: &(dyn Fn(&[Placement]) + Sync),
     ) -> Result<Explored, Problem> {
-        let walk = self.walk(on_run)?;
+        let walk = self.walk(workers, on_run)?;
         let mut root = walk.watch(&[]);
         let all = root.as_mut().map(|end| std::mem::take(&mut end.occasions)).unwrap_or_default();
         let (shard, shards) = self.shard;
@@ -148,18 +148,24 @@ impl<'s> Search<'s> {
     ) -> Result<Tally, Problem> {
         // Each thread takes its occasions in order, so its trunk only advances.
         let begin = || {
-            let walk = self.walk(on_run)?;
+            let walk = self.walk(workers, on_run)?;
             let trunk = Mutex::new(walk.start(&[], false));
             Ok((walk, trunk))
         };
         let count = occasions.len().try_into().unwrap_or(u64::MAX);
-        let done = workers.each(0..count, None, &begin, &|(walk, trunk), number| {
-            let occasion = occasions[usize::try_from(number).expect("it is an index")];
-            let mut trunk = trunk.lock().expect("only this thread has it");
-            let tally = walk.visit(&mut **trunk, &mut Vec::new(), occasion, more);
-            let is_last = tally.is_cut_short;
-            (tally, is_last)
-        })?;
+        // Only the walk may end early: it records that runs are missing.
+        let done = workers.without_interrupt().each(
+            0..count,
+            None,
+            &begin,
+            &|(walk, trunk), number| {
+                let occasion = occasions[usize::try_from(number).expect("it is an index")];
+                let mut trunk = trunk.lock().expect("only this thread has it");
+                let tally = walk.visit(&mut **trunk, &mut Vec::new(), occasion, more);
+                let is_last = tally.is_cut_short;
+                (tally, is_last)
+            },
+        )?;
         let mut level = Tally::default();
         for tally in done.results {
             level.add(tally);
@@ -167,7 +173,11 @@ impl<'s> Search<'s> {
         Ok(level)
     }
 
-    fn walk<'w>(&self, on_run: &'w (dyn Fn(&[Placement]) + Sync)) -> Result<Walk<'w>, Problem> {
+    fn walk<'w>(
+        &self,
+        workers: &'w Workers,
+        on_run: &'w (dyn Fn(&[Placement]) + Sync),
+    ) -> Result<Walk<'w>, Problem> {
         Ok(Walk {
             prepared: prepare(self.scenario, self.system, self.mutant)?,
             seed: self.seed,
@@ -175,6 +185,7 @@ impl<'s> Search<'s> {
             end: Instant::ZERO + self.scenario.file.duration,
             shortcuts: self.shortcuts,
             deadline: self.deadline,
+            workers,
             on_run,
         })
     }

@@ -8,7 +8,7 @@ use sim_engine::{Branch, BranchEnd, Instant, Interception, Occasion};
 use super::placement::{Lengths, Placement};
 use super::tally::Tally;
 use crate::run::Prepared;
-use crate::sweep::{Clock, catch};
+use crate::sweep::{Clock, Workers, catch};
 
 /// What makes a search fast. A test turns it off, and compares the results.
 #[derive(Clone, Copy, Debug)]
@@ -25,6 +25,8 @@ pub(super) struct Walk<'w> {
     pub(super) end: Instant,
     pub(super) shortcuts: Shortcuts,
     pub(super) deadline: Option<Clock>,
+    /// Their interrupt ends the walk as the deadline does.
+    pub(super) workers: &'w Workers,
     /// Is called with the faults of each run that counts.
     pub(super) on_run: &'w (dyn Fn(&[Placement]) + Sync),
 }
@@ -62,7 +64,8 @@ impl Walk<'_> {
     ) -> Tally {
         let mut tally = Tally::default();
         for placement in self.placements(occasion) {
-            if self.deadline.is_some_and(|deadline| Clock::now() >= deadline) {
+            let is_late = self.deadline.is_some_and(|deadline| Clock::now() >= deadline);
+            if is_late || self.workers.is_interrupted() {
                 tally.is_cut_short = true;
                 return tally;
             }

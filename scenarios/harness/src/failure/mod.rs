@@ -3,6 +3,7 @@
 
 mod allowed;
 mod fewer_nodes;
+mod folder;
 mod mutants;
 mod nearby;
 mod of_test;
@@ -17,11 +18,14 @@ mod simplify;
 mod why;
 mod without_chance;
 
+pub use folder::{Contents, Skipped, entries};
 pub use mutants::{Stage, Verdict, hunt, stages};
 pub(crate) use of_test::{CARGO_TEST, REPLAY, replay_command};
 pub use origin::Followed;
 pub use recheck::{Finding, Recheck, recheck};
-pub use regression::{Regression, accept_command, changed_command, failure_files, in_file, replay};
+pub use regression::{
+    FailureFiles, Regression, accept_command, changed_command, failure_files, in_file, replay,
+};
 pub use shrink::{Small, shrink, shrink_until};
 pub use why::curve;
 pub use without_chance::concrete;

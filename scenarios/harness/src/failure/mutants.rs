@@ -26,7 +26,7 @@ pub struct Verdict {
     /// The reason why an equivalent mutant violates no invariant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<&'static str>,
-    pub(crate) caught: bool,
+    pub caught: bool,
     /// The violated invariants, of those that the mutant declares.
     pub by: Vec<String>,
     /// The invariants that it violates without declaring them, if it was not caught.

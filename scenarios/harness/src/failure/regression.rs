@@ -1,14 +1,12 @@
 //! Failure files as regression tests.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
 use reports::sweep::{Judgment, Replayed};
 
-use super::{Failure, Finding, Followed, Recheck, recheck};
+use super::{Contents, Failure, Finding, Followed, Recheck, Skipped, recheck};
 use crate::check::Scenario;
 use crate::document::Problem;
-use crate::file::is_failure_file;
 use crate::output::command;
 use crate::run::Registry;
 use crate::sweep::Workers;
@@ -20,31 +18,29 @@ pub struct Regression {
     pub recheck: Recheck,
 }
 
-/// The paths of the JSON files in a folder and of the failure files in its subfolders, sorted.
-pub fn failure_files(folder: &Path) -> Result<Vec<String>, Problem> {
-    let mut files = BTreeSet::new();
-    let mut folders = vec![folder.to_owned()];
-    while let Some(current) = folders.pop() {
-        let unreadable =
-            |error| Problem::new(format!("cannot read `{}`: {error}", current.display()));
-        for entry in std::fs::read_dir(&current).map_err(unreadable)?.flatten() {
-            let path = entry.path();
-            // Links to folders are not followed: they can form a cycle.
-            if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-                folders.push(path);
-            } else if path.extension().is_some_and(|end| end.eq_ignore_ascii_case("json"))
-                && (current == folder || is_failure(&path))
-            {
-                files.insert(path);
-            }
-        }
-    }
-    Ok(files.iter().map(|file| file.display().to_string()).collect())
+/// The files of a folder of regressions.
+#[derive(Debug, Default)]
+pub struct FailureFiles {
+    /// The paths of the files to replay, sorted.
+    pub files: Vec<String>,
+    pub skipped: Vec<Skipped>,
 }
 
-fn is_failure(path: &Path) -> bool {
-    let text = crate::document::read_at_most(&path.to_string_lossy(), super::BYTES_MAX);
-    text.is_ok_and(|text| is_failure_file(&text))
+/// Finds the failure files in a folder and below it. Any other JSON file directly in the folder
+/// counts as one, so that replaying it reports what is wrong with it.
+pub fn failure_files(folder: &Path) -> Result<FailureFiles, Problem> {
+    let Contents { scenarios, failures: mut files, other_json, mut skipped } =
+        Contents::of(folder)?;
+    let scenarios = Skipped::all(scenarios, "a scenario among the failure files");
+    for other in scenarios.chain(Skipped::all(other_json, Skipped::OTHER_JSON)) {
+        if Path::new(&other.name).parent() == Some(folder) {
+            files.push(other.name);
+        } else {
+            skipped.push(other);
+        }
+    }
+    files.sort();
+    Ok(FailureFiles { files, skipped })
 }
 
 /// Replays a failure file. One with a mutant must violate its invariant again, in its own run or a

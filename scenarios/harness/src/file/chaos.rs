@@ -21,7 +21,7 @@ pub struct ChaosFile {
     /// The time at which the faults end and the nodes of `core` recover. Default: after two thirds
     /// of the time from `from` to the end.
     #[serde(default)]
-    until: Option<Duration>,
+    pub until: Option<Duration>,
     /// The kinds of faults. Each seed uses a random subset of them, with at least one.
     #[serde(default = "usual")]
     #[schemars(schema_with = "super::schema::chaos_kinds")]
@@ -45,7 +45,7 @@ pub struct ChaosFile {
     /// The time after `until` within which liveness properties must hold. If absent, they are not
     /// checked.
     #[serde(default)]
-    pub(crate) within: Option<Duration>,
+    pub within: Option<Duration>,
 }
 
 /// When random faults occur.

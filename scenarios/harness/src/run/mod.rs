@@ -4,6 +4,7 @@
 //! number of seeds.
 
 mod captions;
+mod command_nodes;
 mod custom;
 mod entry;
 mod experiments;

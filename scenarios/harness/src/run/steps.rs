@@ -19,6 +19,8 @@ use crate::file::{ActionFile, KnobsFile, OwnStep, RepeatFile, ScenarioFile, Span
 pub(crate) struct AdminFile {
     pub(crate) value: Value,
     pub(crate) path: Path,
+    /// The bound names that its arguments may use.
+    pub(crate) bound: Bound,
 }
 
 /// The steps of one system.

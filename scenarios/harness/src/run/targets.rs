@@ -79,7 +79,11 @@ impl Targets<'_> {
             }
             ActionFile::Admin { node: whom, command } => Action::Admin {
                 nodes: self.one(whom, &node)?,
-                command: AdminFile { value: command.clone(), path: path.key("command") },
+                command: AdminFile {
+                    value: command.clone(),
+                    path: path.key("command"),
+                    bound: self.bound.clone(),
+                },
             },
             ActionFile::Hold(choose) => self.direct(FilterAction::Hold, choose, path)?,
             ActionFile::Drop(choose) => self.direct(FilterAction::Drop, choose, path)?,

@@ -1,12 +1,13 @@
 //! The generic part. It is small because it is compiled for each protocol.
 
 use sim_engine::{
-    Action, Branch, Chaos, DiskSpec, Durable, Duration, Fault, FilterAction, History, Instant,
-    Interception, Link, Mutant, Node, NodeId, NodeList, NodeSpec, Outcome, PlannedOperation,
-    Protocol, Recording, Role, SetupError, SetupPart, Simulation, Spec, Step, Topology, Trace,
-    Trigger,
+    Action, Admin, Branch, Chaos, DiskSpec, Durable, Duration, Fault, FilterAction, History,
+    Instant, Interception, Link, Mutant, Node, NodeId, NodeList, NodeSpec, Outcome,
+    PlannedOperation, Protocol, Recording, Role, SetupError, SetupPart, Simulation, Spec, Step,
+    Topology, Trace, Trigger,
 };
 
+use super::command_nodes;
 use super::incident::{Observer, Spelling};
 use super::names::Names;
 use super::own::DrawnCommand;
@@ -68,8 +69,10 @@ pub fn build_with<P: Protocol + 'static>(
     node_list.moving_steps = moving_steps(draft, &lines, P::KEEPS_ADDRESSES)?;
     node_list.rely_on_disks = P::RELY_ON_DISKS;
     add_node_steps(file, &lines, &mut node_list);
-    let spellings = steps.iter().filter_map(spelling::<<P::Node as Node>::Admin>).collect();
-    let steps = steps.into_iter().map(administered).collect::<Result<_, _>>()?;
+    let spellings = steps.iter().filter_map(|it| spelling::<<P::Node as Node>::Admin>(it, &names));
+    let spellings = spellings.collect();
+    let steps =
+        steps.into_iter().map(|step| administered(step, &names)).collect::<Result<_, _>>()?;
     let subtitle = super::subtitle::subtitle::<P>(draft, &config, &node_list);
     let faults = file.chaos.iter().flat_map(|chaos| &chaos.kinds).map(String::as_str);
     let exemptions = P::exemptions(&config, &faults.collect::<Vec<_>>());
@@ -356,22 +359,18 @@ fn complaint(misfit: &SetupError, draft: &Draft<'_>) -> Complaint {
 }
 
 /// Returns the command of a step, if it is a text.
-fn spelling<A: sim_engine::Admin>(step: &Step<AdminFile>) -> Option<Spelling> {
-    let Action::Admin { command: AdminFile { value, path }, .. } = &step.action else {
-        return None;
-    };
-    let text = value.as_str()?;
-    let command: A = typed(value, path).ok()?;
-    Some(Spelling::new(&command, text))
+fn spelling<A: Admin>(step: &Step<AdminFile>, names: &Names<'_>) -> Option<Spelling> {
+    let Action::Admin { command: file, .. } = &step.action else { return None };
+    let text = file.value.as_str()?;
+    let command: A = command_nodes::command(file, names).ok()?;
+    Some(Spelling::new(command, text, &names.node_list))
 }
 
 /// Types the command of an administrator in a step.
-fn administered<A: serde::de::DeserializeOwned>(
-    step: Step<AdminFile>,
-) -> Result<Step<A>, Complaint> {
+fn administered<A: Admin>(step: Step<AdminFile>, names: &Names<'_>) -> Result<Step<A>, Complaint> {
     let action = match step.action {
-        Action::Admin { nodes, command: AdminFile { value, path } } => {
-            Action::Admin { nodes, command: typed(&value, &path)? }
+        Action::Admin { nodes, command } => {
+            Action::Admin { nodes, command: command_nodes::command(&command, names)? }
         }
         Action::Fault(fault) => Action::Fault(fault),
         Action::Client { client, operation } => Action::Client { client, operation },

@@ -15,7 +15,7 @@ pub fn run_all(
     let empty = sweeps.iter().map(|sweep| Ok(tally::empty(sweep, &sweep.prepare()?)));
     let mut sums = empty.collect::<Result<Vec<_>, Problem>>()?;
     let mut open: Vec<_> = sweeps.iter().copied().zip(&mut sums).collect();
-    while !open.is_empty() {
+    while !open.is_empty() && !workers.is_interrupted() {
         let shares = (1..=u32::try_from(open.len()).unwrap_or(u32::MAX)).rev();
         for ((sweep, sum), shares) in open.iter_mut().zip(shares) {
             let now = Clock::now();
@@ -32,6 +32,10 @@ pub fn run_all(
             let has_time = sweep.deadline.is_some_and(|end| Clock::now() < end);
             has_time && sweep.from + sum.seeds.run < sweep.to && !sweep.stops(sum)
         });
+    }
+    // An interrupt can come before the first round.
+    for (sweep, sum) in sweeps.iter().zip(&mut sums) {
+        sum.seeds.to = sweep.to;
     }
     Ok(sums)
 }

@@ -22,6 +22,7 @@ pub use panics::{count_as_panic, guarded, panics_are_results, without_swallowed_
 pub use sample::{demands_gaps, judge_merged};
 pub(crate) use seed::run_seed;
 pub use seed::{FailingSeed, Reason};
+pub use tally::counted_as;
 pub use vary::variations;
 pub use verdict::Extent;
 pub(crate) use verdict::WHY_UNDECIDED;
@@ -172,7 +173,7 @@ mod tests {
     use crate::fake::{self, SCENARIO};
 
     fn judge_sweep(summary: &mut SweepSummary, extent: Extent) {
-        verdict::judge_sweep(summary, &summary.gaps(), extent);
+        verdict::judge_sweep(summary, &summary.gaps(), extent, verdict::Cutoff::TimeLimit);
     }
 
     #[test]

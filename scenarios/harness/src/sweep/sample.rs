@@ -7,7 +7,7 @@ use std::ops::Range;
 
 use reports::sweep::{Gap, Judgment, Operations, SweepSummary, append};
 
-use super::verdict::{Extent, has_failed, is_complete, judge_sweep};
+use super::verdict::{Cutoff, Extent, has_failed, is_complete, judge_sweep};
 use super::{Kept, Sweep, Workers};
 use crate::document::Problem;
 
@@ -34,9 +34,10 @@ impl Sweep<'_> {
         } else if has_failed(summary) || !is_complete(summary) {
             Vec::new()
         } else {
-            self.lasting_gaps(summary, whole, workers)?
+            self.lasting_gaps(summary, whole, &workers.without_interrupt())?
         };
-        judge_sweep(summary, &gaps, extent);
+        let cutoff = if workers.is_interrupted() { Cutoff::Interrupt } else { Cutoff::TimeLimit };
+        judge_sweep(summary, &gaps, extent, cutoff);
         Ok(())
     }
 
@@ -105,5 +106,5 @@ pub fn judge_merged(whole: &mut SweepSummary, is_demanded: bool) {
     let is_large = whole.seeds.to - whole.seeds.from >= LARGE;
     let counts = is_large || (is_demanded && !has_failed(whole));
     let gaps = if counts { whole.gaps() } else { Vec::new() };
-    judge_sweep(whole, &gaps, Extent::Whole);
+    judge_sweep(whole, &gaps, Extent::Whole, Cutoff::TimeLimit);
 }

@@ -10,7 +10,7 @@ use reports::sweep::{
     Aborted, Exempt, Expected, FORMAT, FaultTally, InvariantTally, Judgment, Operations, Seconds,
     Seeds, StepTally, SweepSummary, Timing, Violated, append,
 };
-use sim_engine::{DigestHasher, Exemption, InvariantInfo, Status};
+use sim_engine::{ChaosKind, DigestHasher, Exemption, InvariantInfo, Status};
 
 use super::Sweep;
 use super::seed::{Abort, Breach, Ended, SeedResult, is_allowed};
@@ -55,7 +55,7 @@ pub(crate) fn empty(sweep: &Sweep<'_>, prepared: &Prepared) -> SweepSummary {
         milestones: facts.iter().map(|fact| ((*fact).to_owned(), 0)).collect(),
         exempt: Vec::new(),
         never_reached: Vec::new(),
-        faults: Vec::new(),
+        faults: named_faults(sweep),
         invariant_by_fault: BTreeMap::new(),
         operations: Operations::default(),
         steps: steps.collect(),
@@ -64,6 +64,23 @@ pub(crate) fn empty(sweep: &Sweep<'_>, prepared: &Prepared) -> SweepSummary {
         digest: format!("{:016x}", 0),
         timing: Timing::default(),
     }
+}
+
+/// An empty tally for each kind in `chaos.kinds`, so that one which never occurs has a line, too.
+fn named_faults(sweep: &Sweep<'_>) -> Vec<FaultTally> {
+    // Random settings draw their own kinds.
+    if sweep.randomizes {
+        return Vec::new();
+    }
+    let named = sweep.scenario.file.chaos.iter().flat_map(|chaos| &chaos.kinds);
+    let kinds: BTreeSet<&str> = named.map(|kind| counted_as(kind)).collect();
+    let tally = |kind: &str| FaultTally { kind: kind.to_owned(), ..FaultTally::default() };
+    kinds.into_iter().map(tally).collect()
+}
+
+/// The kind under which a run counts a kind of random faults.
+pub fn counted_as(kind: &str) -> &str {
+    if kind == ChaosKind::KillProcess.name() { ChaosKind::Crash.name() } else { kind }
 }
 
 /// The expectation of the scenario. Under random faults, `"holds": "all"` also demands that the

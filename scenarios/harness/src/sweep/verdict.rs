@@ -13,13 +13,20 @@ pub enum Extent {
     Shard,
 }
 
+/// What has ended a sweep, if seeds are left.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Cutoff {
+    TimeLimit,
+    Interrupt,
+}
+
 /// True if a seed violates an expectation for all seeds.
 pub(crate) fn has_failed(sweep: &SweepSummary) -> bool {
     !in_every_seed(sweep).is_empty()
 }
 
 /// Sets the verdict of a summary. `gaps` are those of its gaps that count.
-pub(super) fn judge_sweep(sweep: &mut SweepSummary, gaps: &[Gap], extent: Extent) {
+pub(super) fn judge_sweep(sweep: &mut SweepSummary, gaps: &[Gap], extent: Extent, cutoff: Cutoff) {
     sweep.never_reached = sweep.unreached().cloned().collect();
     let mut unmet = in_every_seed(sweep);
     // Another shard, or the rest of a run, can still close a gap.
@@ -33,9 +40,13 @@ pub(super) fn judge_sweep(sweep: &mut SweepSummary, gaps: &[Gap], extent: Extent
     } else {
         Judgment::Met
     };
-    unmet.extend(not_run(sweep, !unmet.is_empty()));
+    let has_failed = !unmet.is_empty();
+    unmet.extend(not_run(sweep, has_failed, cutoff));
     if !is_open {
         unmet.extend(gaps.iter().map(Gap::to_string));
+    } else if !is_partial && !has_failed && sweep.seeds.run > 0 {
+        // The missing seeds must not hide that those which were run have shown nothing.
+        unmet.extend(sweep.gaps().iter().map(Gap::to_string));
     }
     unmet.extend(undecided);
     sweep.unmet = unmet;
@@ -47,7 +58,7 @@ pub(super) fn is_complete(sweep: &SweepSummary) -> bool {
 }
 
 /// The seeds that were not run. A sweep that has failed may have stopped because of that.
-fn not_run(sweep: &SweepSummary, has_failed: bool) -> Vec<String> {
+fn not_run(sweep: &SweepSummary, has_failed: bool, cutoff: Cutoff) -> Vec<String> {
     let mut sentences = Vec::new();
     let mut all = sweep.seeds.to - sweep.seeds.from;
     for gap in &sweep.missing {
@@ -57,7 +68,11 @@ fn not_run(sweep: &SweepSummary, has_failed: bool) -> Vec<String> {
     }
     let run = sweep.seeds.run;
     if run < all && !has_failed {
-        sentences.push(format!("the time limit was reached after {run} of {}", count(all, "seed")));
+        let cause = match cutoff {
+            Cutoff::TimeLimit => "the time limit was reached",
+            Cutoff::Interrupt => "the sweep was interrupted",
+        };
+        sentences.push(format!("{cause} after {run} of {}", count(all, "seed")));
     }
     sentences
 }

@@ -2,7 +2,8 @@
 
 use std::any::Any;
 use std::ops::Range;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 use std::time::Duration;
 
@@ -18,6 +19,8 @@ pub type Clock = std::time::Instant;
 #[derive(Clone, Debug)]
 pub struct Workers {
     jobs: usize,
+    /// Ends each range early once it is set, as a deadline does.
+    interrupt: Option<Arc<AtomicBool>>,
 }
 
 /// The results of a range of numbers.
@@ -34,7 +37,23 @@ impl Workers {
     /// `jobs` threads; one per CPU if `None`.
     pub fn new(jobs: Option<u16>) -> Self {
         let cpus = || thread::available_parallelism().map_or(1, usize::from);
-        Self { jobs: jobs.map_or_else(cpus, usize::from) }
+        Self { jobs: jobs.map_or_else(cpus, usize::from), interrupt: None }
+    }
+
+    /// The same threads for a search that has a result also if this flag ends it early.
+    #[must_use]
+    pub fn with_interrupt(&self, flag: Arc<AtomicBool>) -> Self {
+        Self { jobs: self.jobs, interrupt: Some(flag) }
+    }
+
+    /// The same threads for work that must be complete.
+    #[must_use]
+    pub fn without_interrupt(&self) -> Self {
+        Self { jobs: self.jobs, interrupt: None }
+    }
+
+    pub fn is_interrupted(&self) -> bool {
+        self.interrupt.as_ref().is_some_and(|flag| flag.load(Ordering::Relaxed))
     }
 
     pub(crate) fn count(&self) -> u64 {
@@ -43,8 +62,8 @@ impl Workers {
 
     /// Calls `work` for each number, with a value that each thread prepares once.
     ///
-    /// Stops after the lowest number whose result ends the range, for any number of threads, and at
-    /// the deadline.
+    /// Stops after the lowest number whose result ends the range, for any number of threads, at the
+    /// deadline, and after an interrupt.
     pub fn each<P, R: Send>(
         &self,
         numbers: Range<u64>,
@@ -58,7 +77,7 @@ impl Workers {
         let one_thread = || {
             let prepared = prepare()?;
             let mut done = Vec::new();
-            while deadline.is_none_or(|deadline| Clock::now() < deadline) {
+            while !self.is_interrupted() && deadline.is_none_or(|end| Clock::now() < end) {
                 // Each number taken from the counter is processed, so there are no gaps.
                 let offset = next.fetch_add(1, Ordering::Relaxed);
                 if offset >= count || offset > last.load(Ordering::Relaxed) {

@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
-use reports::sweep::{Judgment, Replayed};
+use reports::sweep::{Judgment, Replayed, count};
 
 use super::files::{unwritable, write};
 use super::verdict::{Results, TestError};
 use super::{Test, catch_panics, note};
 use crate::document::Problem;
-use crate::failure::{Regression, failure_files, replay};
+use crate::failure::{FailureFiles, Regression, Skipped, failure_files, replay};
 use crate::output::files::replace;
 use crate::run::Registry;
 use crate::sweep::Workers;
@@ -26,10 +26,15 @@ impl Test {
     /// until [`Test::accept`] has accepted the file.
     pub fn regressions(registry: &Registry, folder: impl AsRef<Path>) -> Result<(), TestError> {
         let folder = folder.as_ref();
-        let files = failure_files(folder)?;
+        let FailureFiles { files, skipped } = failure_files(folder)?;
+        for Skipped { name, why } in skipped {
+            note(&name, &format!("skipped: {why}"));
+        }
         if files.is_empty() {
             return Err(Problem::new(format!("`{}` has no failure file", folder.display())).into());
         }
+        let found = count(u64::try_from(files.len()).unwrap_or(u64::MAX), "failure file");
+        note(&folder.display().to_string(), &format!("read {found}"));
         catch_panics();
         let workers = Workers::new(None);
         let mut results = Results::default();

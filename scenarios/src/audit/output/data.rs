@@ -34,6 +34,7 @@ struct AuditJson<'a> {
     versions: BTreeSet<String>,
     files_read: usize,
     files_skipped: usize,
+    skipped: &'a [String],
 }
 
 #[derive(Serialize)]
@@ -153,7 +154,8 @@ impl Output<'_> {
             not_modeled: &deployment.not_modeled,
             versions: audit.versions(),
             files_read: deployment.files_read,
-            files_skipped: deployment.files_skipped,
+            files_skipped: deployment.files_skipped.len(),
+            skipped: &deployment.files_skipped,
         };
         serde_json::to_string_pretty(&whole).expect("all keys are strings") + "\n"
     }

@@ -29,6 +29,8 @@ const NAME_MAX: usize = 20;
 /// The headings of the notes that list options, which stay as they are in every language.
 const CHANGED: &str = "changed";
 const NOT_MODELED: &str = "not modeled";
+const SKIPPED: &str = "skipped";
+const SKIPPED_SHOWN_MAX: usize = 20;
 /// What holds for every audit.
 const ENVIRONMENT: &str = "Messages take up to 1 ms, the data is small, and clients give up a \
     write after 0.2 s and try again at once. In Redis, a second client waits on its connection \
@@ -132,26 +134,41 @@ impl Audit {
                 Vec::from_iter((!not_modeled.is_empty()).then(|| not_modeled.join(", "))),
             ),
             ("version", versions.into_iter().collect()),
+            ("read", vec![counted(deployment.files_read, "file")]),
+            (SKIPPED, skipped_files(&deployment.files_skipped, is_full)),
         ];
         if is_full {
-            let files = counted(deployment.files_read, "file");
             let runs: usize = self.studies.iter().map(|study| study.seeds).sum();
             let tried = format!(
                 "{} failures, {} of them different, in {runs} runs",
                 self.findings.len(),
                 self.studies.len()
             );
-            notes.push(("read", vec![format!("{files}; {} skipped", deployment.files_skipped)]));
             notes.push(("tried", vec![tried]));
         }
         notes.retain(|(_, lines)| !lines.is_empty());
-        let of_sentences =
-            notes.iter_mut().filter(|(heading, _)| ![CHANGED, NOT_MODELED].contains(heading));
+        let of_sentences = notes
+            .iter_mut()
+            .filter(|(heading, _)| ![CHANGED, NOT_MODELED, SKIPPED].contains(heading));
         for line in of_sentences.flat_map(|(_, lines)| lines) {
             *line = translate(line).into_owned();
         }
         notes
     }
+}
+
+/// One line with the names. The brief form of a whole repository has only the first ones.
+fn skipped_files(paths: &[String], is_full: bool) -> Vec<String> {
+    if paths.is_empty() {
+        return Vec::new();
+    }
+    let shown = if is_full { paths.len() } else { paths.len().min(SKIPPED_SHOWN_MAX) };
+    let mut line = paths[..shown].join(", ");
+    if shown < paths.len() {
+        let others = format!("`--detail full` names {} more", paths.len() - shown);
+        line = format!("{line}; {}", translate(&others));
+    }
+    vec![line]
 }
 
 fn counted(number: usize, noun: &str) -> String {

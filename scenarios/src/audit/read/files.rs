@@ -16,6 +16,7 @@ const FILE_BYTES_MAX: usize = 8 << 20;
 const TOTAL_BYTES_MAX: usize = 200 << 20;
 const HEAD_BYTES: u64 = 64 << 10;
 const ENTRIES_MAX: usize = 50_000;
+const CONFIGURATIONS: &str = "conf cfg yml yaml service";
 const DOCUMENTS: [&str; 3] = ["md", "csv", "tsv"];
 /// What a code for the terminal begins with.
 const ESCAPE: &str = "\u{1b}[";
@@ -31,6 +32,14 @@ pub(super) struct Input {
     pub(super) is_named: bool,
     /// Why it is no configuration, if its name, size or first line shows that.
     pub(super) skipped: Option<Reason>,
+}
+
+impl Input {
+    /// True if its name is that of a configuration, and its content could not be read.
+    pub(super) fn is_unread_configuration(&self) -> bool {
+        let is_unreadable = matches!(self.skipped, Some(Reason::Binary | Reason::Unreadable));
+        is_unreadable && is_among(paths::ending(&self.path), CONFIGURATIONS)
+    }
 }
 
 /// Reads each file once, whichever paths lead to it.
@@ -96,8 +105,7 @@ fn load(input: &mut Input) -> Result<(), Problem> {
     }
     match read_lossy(path, FILE_BYTES_MAX) {
         Ok(lossy) if lossy.text.contains('\0') => {
-            let is_meant =
-                input.is_named || is_among(paths::ending(path), "conf cfg yml yaml service");
+            let is_meant = input.is_named || is_among(paths::ending(path), CONFIGURATIONS);
             input.skipped = is_meant.then_some(Reason::Binary);
         }
         Ok(lossy) => {
@@ -112,7 +120,7 @@ fn load(input: &mut Input) -> Result<(), Problem> {
                 Some(line) => input.text = line,
                 None if bytes > Some(FILE_BYTES_MAX) => input.skipped = Some(Reason::Oversized),
                 None if input.is_named => return Err(problem),
-                None => {}
+                None => input.skipped = Some(Reason::Unreadable),
             }
         }
     }

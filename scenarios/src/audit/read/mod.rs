@@ -87,7 +87,7 @@ fn of_inputs(inputs: &[Input]) -> Result<Deployment, Problem> {
     if let Some(input) = unused().find(|input| input.is_named) {
         return Err(skipped::unknown(input));
     }
-    let files_skipped = unused().count();
+    let mut files_skipped: Vec<String> = unused().map(|input| input.path.clone()).collect();
     // A container runs the version of its image, wherever its file comes from.
     let of_windows =
         version::of_windows_port(&sections, inputs).filter(|_| launches.projects.is_empty());
@@ -96,6 +96,11 @@ fn of_inputs(inputs: &[Input]) -> Result<Deployment, Problem> {
     if found.is_empty() {
         return Err(skipped::no_deployment(inputs));
     }
+    // Without it, its process would get the default settings.
+    if let Some(input) = unused().find(|input| input.is_unread_configuration()) {
+        return Err(skipped::unknown(input));
+    }
+    files_skipped.extend(templates.iter().map(|path| (*path).to_owned()));
     let processes = found.iter().flat_map(|system| &system.processes);
     let addresses: BTreeSet<_> = processes.map(|process| &process.address).collect();
     if addresses.len() > PROCESSES_MAX {
@@ -120,8 +125,8 @@ fn of_inputs(inputs: &[Input]) -> Result<Deployment, Problem> {
         conditions: notes.conditions,
         warnings: Vec::new(),
         not_modeled: notes.not_modeled,
-        files_read: used.len().saturating_sub(templates),
-        files_skipped: files_skipped + templates,
+        files_read: used.len().saturating_sub(templates.len()),
+        files_skipped,
     })
 }
 
@@ -184,18 +189,18 @@ fn configurations<'a>(
     Ok(sections)
 }
 
-/// The systems, and the number of templates that were skipped because filled-in files of their
+/// The systems, and the templates that were skipped because filled-in files of their
 /// sort remain.
 fn without_templates<'a>(
     mut sections: Vec<Section<'a>>,
     inputs: &[Input],
     notes: &mut Notes,
-) -> Result<(Vec<Found<'a>>, usize), Problem> {
+) -> Result<(Vec<Found<'a>>, Vec<&'a str>), Problem> {
     let sort = |section: &Section<'_>| {
         (section.format, section.lines.iter().any(|line| line.first_word() == "sentinel"))
     };
     let mut first_problem = None;
-    let mut count = 0;
+    let mut skipped = Vec::new();
     while let Err(problem) = systems(&sections, &mut Notes::default()) {
         let is_unfilled = problem.what.starts_with(line::UNFILLED);
         let is_culprit = |section: &&Section<'a>| {
@@ -209,17 +214,16 @@ fn without_templates<'a>(
                 .iter()
                 .any(|other| other.path != template.path && sort(other) == sort(template))
         });
-        let Some(path) = template.map(|section| section.path).filter(|_| count < TEMPLATES_MAX)
-        else {
+        let (Some(&Section { path, .. }), true) = (template, skipped.len() < TEMPLATES_MAX) else {
             let problem = first_problem.unwrap_or(problem);
             return Err(skipped::explained(problem, inputs));
         };
         notes.assume(format!("{path} is an unfilled template, and is skipped."));
         sections.retain(|section| section.path != path);
         first_problem.get_or_insert(problem);
-        count += 1;
+        skipped.push(path);
     }
-    Ok((systems(&sections, notes)?, count))
+    Ok((systems(&sections, notes)?, skipped))
 }
 
 fn too_large() -> Problem {

@@ -17,6 +17,7 @@ const COMMANDS: &str = "`redis-cli cluster nodes`, `cat sentinel.conf`, `cat zoo
 pub(super) enum Reason {
     Document,
     Script,
+    Unreadable,
     Binary,
     Oversized,
     Template,
@@ -56,6 +57,7 @@ impl Reason {
         match self {
             Self::Document => "Markdown or a table",
             Self::Script => "a script",
+            Self::Unreadable => "unreadable",
             Self::Binary => "binary (it has a NUL byte)",
             Self::Oversized => "over 8 MB",
             Self::Template => "an unfilled template",
@@ -71,6 +73,7 @@ impl Reason {
             Self::Script => format!(
                 "give a script that starts etcd by name; else give the output of {COMMANDS}"
             ),
+            Self::Unreadable => "check its permissions and its encoding".to_owned(),
             Self::Binary | Self::Oversized => {
                 format!("give only the configuration, or the output of {COMMANDS}")
             }

@@ -99,7 +99,7 @@ fn running_state_overrides_the_file_and_its_includes() {
     assert_eq!(settings["save"], "900 1 60 5");
     assert!(deployment.assumed.concat().contains("`appendonly`"));
     assert!(deployment.not_modeled.contains("maxmemory"));
-    assert_eq!((deployment.files_read, deployment.files_skipped), (3, 1));
+    assert_eq!((deployment.files_read, deployment.files_skipped.len()), (3, 1));
 }
 
 #[test]

@@ -7,12 +7,13 @@ use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
 use partitura::Problem;
 use partitura::explore::{Explored, Found, Search};
+use partitura::failure::entries;
 use partitura::sweep::{Clock, Workers, cpu_time, guarded};
 use reports::lang::{invariant_titles, padded, translate, wrap_columns};
 use reports::sweep::{Judgment, Seconds};
 use serde_json::{Value, json};
 
-use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET};
+use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Format, seed};
 use crate::cli::commands::shrink::write;
 use crate::cli::language::LanguageArguments;
@@ -20,7 +21,7 @@ use crate::cli::mishaps::Mishaps;
 use crate::cli::names::{MutantName, ScenarioName};
 use crate::cli::program::localize;
 use crate::cli::ranges::{Shard, budget};
-use crate::cli::{advice, command, folder, input, output, progress};
+use crate::cli::{advice, command, folder, input, interrupt, output, progress};
 use crate::scenario::Scenario;
 
 /// A search that is expected to take longer says so first.
@@ -109,6 +110,7 @@ pub(crate) fn answer(arguments: &ExploreArguments) -> Result<Answer, Problem> {
         planned.push((system, search.estimate(&workers)?, search));
     }
     advice::before_runs(planned.iter().map(|(_, estimate, _)| estimate.runs).max().unwrap_or(0));
+    let workers = interrupt::workers(arguments.jobs);
     let mut mishaps = Mishaps::default();
     let mut all = Vec::new();
     for (system, estimate, search) in planned {
@@ -124,12 +126,19 @@ pub(crate) fn answer(arguments: &ExploreArguments) -> Result<Answer, Problem> {
         bar.finish_and_clear();
         let explored = explored?;
         let command = arguments.command(&scenario, system);
+        // The user's own folder may keep an earlier failure as a regression test.
+        if let (Some(folder), None) = (&folder, &arguments.out) {
+            mishaps.keep(remove_failures(folder, &command));
+        }
         let save = |found| {
             let folder = folder.as_deref()?;
             mishaps.keep(guarded(|| save(&search, found, &command, folder)))
         };
         let files = explored.total.found.iter().map(save).collect();
         all.push(Done { system, search, explored, files, cpu });
+    }
+    if workers.is_interrupted() {
+        mishaps.note(interrupt::NOTE);
     }
     let code = match all.iter().map(|done| done.explored.judgment()).min() {
         Some(Judgment::Met) => MET,
@@ -190,6 +199,23 @@ impl ExploreArguments {
         folder::check_path(&folder)?;
         Ok(Some(folder))
     }
+}
+
+/// Removes the failure files that this command has written before, with their figures.
+fn remove_failures(folder: &Path, command: &str) -> Result<(), Problem> {
+    if !folder.is_dir() {
+        return Ok(());
+    }
+    for file in entries(folder)? {
+        let text = std::fs::read(&file).unwrap_or_default();
+        let failure: Value = serde_json::from_slice(&text).unwrap_or_default();
+        if failure["command"] == command {
+            std::fs::remove_file(&file).map_err(|error| io_problem(&file, &error))?;
+            // A failure can lack its figure.
+            let _ignored = std::fs::remove_file(file.with_extension("svg"));
+        }
+    }
+    Ok(())
 }
 
 /// Writes the first run of a finding, with its figure. Returns the path of its file.

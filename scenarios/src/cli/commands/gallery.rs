@@ -50,6 +50,7 @@ pub(crate) struct GalleryArguments {
 pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
     let folder = &arguments.folder;
     let translations = arguments.language.load()?;
+    crate::cli::account::check_no_folder(&arguments.words)?;
     let mut matching = index::matching(&arguments.words, arguments.family.as_deref())?;
     matching.sort_by_key(|found| found.purpose);
     // A figure with its player costs about as much as twenty runs.

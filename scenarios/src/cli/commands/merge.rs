@@ -1,15 +1,16 @@
 //! `partitura merge`: combines the summaries of shards. Only one file is in memory at a time.
 
 use std::fmt::Write;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 use partitura::document::Problem;
+use partitura::failure::entries;
 use partitura::sweep::{Workers, demands_gaps, judge_merged};
-use reports::sweep::{SweepSummary, Whole, append};
+use reports::sweep::{SweepSummary, Whole, append, count};
 
 use crate::cli::answer::{Answer, UNDECIDED, io_problem};
 use crate::cli::commands::summaries::{
-    Printing, add_files, printed, read_summaries, remove_results,
+    Printing, Swept, add_files, is_inside, printed, read_summaries, remove_failures, remove_summary,
 };
 use crate::cli::commands::sweep_report::write_report;
 use crate::cli::files::Files;
@@ -17,9 +18,12 @@ use crate::cli::folder::check_path;
 use crate::cli::mishaps::Mishaps;
 use crate::cli::records::Records;
 
+/// The folders that a shard writes beside its summary.
+const PARTS_OF_A_SHARD: [&str; 2] = ["failures", "blocks"];
+
 #[derive(Debug, clap::Args)]
 pub(crate) struct MergeArguments {
-    /// Summaries written by `sweep --shard`
+    /// Summaries written by `sweep --shard`, or folders that contain them
     #[arg(value_name = "FILE", required_unless_present = "allow_missing")]
     files: Vec<String>,
     /// Report seeds without a summary as undecided, such as those of a killed shard
@@ -62,14 +66,16 @@ pub(crate) fn answer(arguments: &MergeArguments) -> Result<Answer, Problem> {
     }
     let baseline = arguments.printing.prepare(arguments.out.as_deref(), true)?;
     arguments.out.as_deref().map_or(Ok(()), check_path)?;
-    if arguments.files.is_empty() {
-        arguments.out.as_deref().map_or(Ok(()), |folder| remove_results(folder, ""))?;
+    let mut mishaps = Mishaps::default();
+    let names = summary_files(arguments, &mut mishaps)?;
+    if names.is_empty() {
+        arguments.out.as_deref().map_or(Ok(()), |folder| remove_summary(folder, ""))?;
         let notes = "undecided: no shard has left a summary\n".to_owned();
         return Ok(Answer { notes, code: UNDECIDED, ..Answer::default() });
     }
     let mut sums = Vec::new();
     let mut files = Vec::new();
-    for file in &arguments.files {
+    for file in &names {
         let parts = read_summaries(file)?;
         let failing: u64 = parts.iter().map(failing_min).sum();
         let first_seed = parts.first().map(|part| part.seeds.from);
@@ -81,18 +87,73 @@ pub(crate) fn answer(arguments: &MergeArguments) -> Result<Answer, Problem> {
     let wholes = wholes.collect::<Result<Vec<_>, _>>()?;
     let mut folders: Vec<PathBuf> =
         files.iter().filter_map(|file| file.path.parent().map(Path::to_owned)).collect();
-    let mut mishaps = Mishaps::default();
     if let Some(folder) = &arguments.out {
         let warnings = mishaps.keep(merge_records(&files, folder));
         mishaps.note(&warnings.unwrap_or_default());
         let mut all = failures(&wholes, &folders);
         add_files(&wholes, "", &mut all);
+        // In the folder of a shard, the failure files are those of that shard.
+        if !folders.iter().any(|own| is_same_folder(own, folder)) {
+            mishaps.keep(remove_failures(folder, ""));
+        }
         if mishaps.keep(all.write(folder).map_err(|error| io_problem(folder, &error))).is_some() {
             write_report(folder, &wholes, &baseline, &Workers::new(None), &mut mishaps);
             folders = vec![folder.clone()];
         }
     }
-    Ok(printed(&wholes, &arguments.printing, &folders, 1, mishaps))
+    let swept = Swept { summaries: wholes, reasons: Vec::new(), is_interrupted: false };
+    Ok(printed(&swept, &arguments.printing, &folders, 1, mishaps))
+}
+
+fn is_same_folder(one: &Path, other: &Path) -> bool {
+    // The folder of a bare file name is the empty path.
+    let identity = |folder: &Path| Path::new(".").join(folder).canonicalize().ok();
+    identity(one) == identity(other)
+}
+
+/// The given files, and the summaries of shards in the given folders.
+fn summary_files(
+    arguments: &MergeArguments,
+    mishaps: &mut Mishaps,
+) -> Result<Vec<String>, Problem> {
+    let mut files = Vec::new();
+    for name in &arguments.files {
+        if !Path::new(name).is_dir() {
+            files.push(name.clone());
+            continue;
+        }
+        let found = summaries_in(Path::new(name), mishaps)?;
+        if found.is_empty() && !arguments.allow_missing {
+            let hint = "`sweep --shard 1/4` writes `summary-1-of-4.json`".to_owned();
+            let what = format!("the folder `{name}` has no summary of a shard");
+            return Err(Problem::new(what).hint(hint));
+        }
+        let number = count(u64::try_from(found.len()).unwrap_or(u64::MAX), "summary file");
+        mishaps.note(&format!("read {number} in `{name}`\n"));
+        files.extend(found);
+    }
+    Ok(files)
+}
+
+/// The files `summary-….json` in a folder and below it. All other files of a shard belong to one.
+fn summaries_in(folder: &Path, mishaps: &mut Mishaps) -> Result<Vec<String>, Problem> {
+    let mut files = Vec::new();
+    for path in entries(folder)? {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let is_json = path.extension().is_some_and(|ending| ending == "json");
+        if path.is_dir() && path.is_symlink() {
+            mishaps.note(&format!("– skipped (a link to a folder): {}\n", path.display()));
+        } else if path.is_dir() {
+            if !PARTS_OF_A_SHARD.contains(&&*name) {
+                files.extend(summaries_in(&path, mishaps)?);
+            }
+        } else if is_json && name.starts_with("summary-") {
+            files.push(path.display().to_string());
+        } else if is_json {
+            mishaps.note(&format!("– skipped (no summary of a shard): {}\n", path.display()));
+        }
+    }
+    Ok(files)
 }
 
 /// Copies the records of failing seeds into one file. Returns warnings about missing ones.
@@ -130,9 +191,7 @@ fn add(sums: &mut Vec<Sum>, mut part: SweepSummary) -> Result<(), Problem> {
     // These names become paths in the output directory.
     let names =
         part.violated.iter().flat_map(|it| &it.failure).chain([&part.scenario, &part.system]);
-    let is_inside =
-        |name| Path::new(name).components().all(|it| matches!(it, Component::Normal(_)));
-    if let Some(name) = names.into_iter().find(|name| !is_inside(*name)) {
+    if let Some(name) = names.into_iter().find(|name| !is_inside(name)) {
         return Err(Problem::new(format!("`{name}` is outside of the directory of its summary")));
     }
     let Some(sum) = sums.iter_mut().find(|sum| sum.label == label) else {

@@ -7,19 +7,19 @@ use partitura::Scenario;
 use partitura::document::{Problem, suggest};
 use partitura::failure::{Stage, Verdict, hunt, stages};
 use partitura::run::Entry;
-use partitura::sweep::{Workers, panics_are_results};
+use partitura::sweep::panics_are_results;
 use reports::sweep::count;
 use serde::Serialize;
 
 use crate::catalog;
 use crate::cli::advice;
-use crate::cli::answer::{Answer, MET, UNMET, io_problem};
+use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{MutantsArguments, MutantsFormat};
 use crate::cli::command::{changes, command};
 use crate::cli::files::Files;
 use crate::cli::mishaps::Mishaps;
 use crate::cli::ranges::SeedRange;
-use crate::cli::{folder, input, output};
+use crate::cli::{folder, input, interrupt, output};
 use crate::registry;
 
 #[derive(Serialize)]
@@ -32,7 +32,6 @@ struct Mutants<'v> {
 const SEEDS: SeedRange = SeedRange { from: 0, to: 2_000 };
 
 pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
-    let workers = Workers::new(arguments.jobs);
     let seeds = arguments.seeds.unwrap_or(SEEDS);
     panics_are_results();
     arguments.out.as_deref().map(folder::check_path).transpose()?;
@@ -41,8 +40,9 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
     let runs = u64::try_from(mutants).unwrap_or(u64::MAX).saturating_mul(seeds.to - seeds.from);
     advice::before_runs(runs);
     let bar = crate::cli::progress::add(progress(mutants));
+    let workers = interrupt::workers(arguments.jobs);
     let mut verdicts = Vec::new();
-    for (entry, stages) in selection {
+    'search: for (entry, stages) in selection {
         for info in entry.mutants {
             bar.set_message(format!("{}/{}", entry.name, info.mutant.0));
             let repeat = |scenario: &Scenario, system: &str, seed| {
@@ -50,7 +50,12 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
                 format!("{} --seed {seed}", command(scenario, &changes))
             };
             let seeds = (seeds.from, seeds.to);
-            verdicts.push(hunt(entry.name, info, &stages, seeds, &workers, &repeat)?);
+            let verdict = hunt(entry.name, info, &stages, seeds, &workers, &repeat)?;
+            // A mutant that has not had all its seeds has not survived them.
+            if workers.is_interrupted() && !verdict.caught {
+                break 'search;
+            }
+            verdicts.push(verdict);
             bar.inc(1);
         }
     }
@@ -72,7 +77,11 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
         }
     };
     let is_right = verdicts.iter().all(Verdict::is_right);
-    let code = if is_right { MET } else { UNMET };
+    let mut code = if is_right { MET } else { UNMET };
+    if verdicts.len() < mutants {
+        mishaps.note(&format!("note: interrupted after {} of {mutants} mutants\n", verdicts.len()));
+        code = if is_right { UNDECIDED } else { UNMET };
+    }
     Ok(mishaps.report(Answer { out, code, ..Answer::default() }))
 }
 

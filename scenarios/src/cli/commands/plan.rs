@@ -8,20 +8,22 @@ use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
 use partitura::document::Problem;
 use partitura::failure::Failure;
-use partitura::sweep::{Clock, Extent, Kept, Sweep, Workers, guarded, panics_are_results, run_all};
+use partitura::sweep::{
+    Clock, Extent, Kept, Reason, Sweep, Workers, guarded, panics_are_results, run_all,
+};
 use reports::Report;
 use reports::sweep::{Operations, Replayed, SweepSummary, Violated, count};
 
 use crate::cli::advice;
 use crate::cli::answer::io_problem;
 use crate::cli::commands::replay::report_of_failure;
-use crate::cli::commands::summaries::{add_files, remove_results};
+use crate::cli::commands::summaries::{Swept, add_files, remove_results};
 use crate::cli::commands::sweep_report::write_report;
 use crate::cli::mishaps::Mishaps;
 use crate::cli::program::localize;
 use crate::cli::ranges::{SeedRange, Shard, budget};
 use crate::cli::records::{self, Records};
-use crate::cli::{command, files, folder};
+use crate::cli::{command, files, folder, interrupt, unjudged};
 use crate::scenario::Scenario;
 
 /// The failure file and the figure of a run with more operations take seconds.
@@ -97,7 +99,7 @@ impl Plan<'_> {
         folder: Option<&Path>,
         baseline: &[SweepSummary],
         mishaps: &mut Mishaps,
-    ) -> Result<Vec<SweepSummary>, Problem> {
+    ) -> Result<Swept, Problem> {
         let sweeps = sweeps(self)?;
         let suffix = self.limits.suffix();
         let is_whole = self.limits.is_whole();
@@ -105,7 +107,7 @@ impl Plan<'_> {
         for case in self.cases.iter().filter(|case| case.randomizes) {
             mishaps.note(&advice::on_random_settings(&case.scenario));
         }
-        let workers = Workers::new(self.limits.jobs);
+        let workers = interrupt::workers(self.limits.jobs);
         let bar = progress(&sweeps);
         let mut records = folder.and_then(|folder| {
             let removed = remove_results(folder, &suffix);
@@ -116,8 +118,14 @@ impl Plan<'_> {
         let commit = records::commit();
         panics_are_results();
         let list: Vec<_> = sweeps.iter().map(|(sweep, _)| sweep).collect();
+        let mut limited_seeds = BTreeMap::<String, Vec<u64>>::new();
         let mut summaries = run_all(&list, &workers, &mut |sweep| {
             sweep.run(&workers, &kept, &|n| bar.inc(n), &mut |seed| {
+                if seed.result == Reason::EventLimit {
+                    let seeds = limited_seeds.entry(label(sweep)).or_default();
+                    seeds.push(seed.seed);
+                    seeds.truncate(unjudged::SAMPLE);
+                }
                 let added = records.as_mut().map(|open| open.add(commit.as_deref(), sweep, seed));
                 if added.is_some_and(|added| mishaps.keep(added).is_none()) {
                     records = None;
@@ -125,6 +133,8 @@ impl Plan<'_> {
                 Ok(())
             })
         })?;
+        let is_interrupted = workers.is_interrupted();
+        let mut reasons = Vec::new();
         let mut replayed = self.replayed.to_vec();
         let extent = if is_whole { Extent::Whole } else { Extent::Shard };
         for ((sweep, _), summary) in sweeps.iter().zip(&mut summaries) {
@@ -135,9 +145,15 @@ impl Plan<'_> {
             summary.replayed = std::mem::take(&mut replayed);
             summary.whole = (!is_whole).then(|| self.seeds.into());
             summary.commit.clone_from(&commit);
+            let limited = limited_seeds.remove(&label(sweep)).unwrap_or_default();
+            reasons.push(unjudged::of_sweep(sweep, summary, &limited));
         }
         bar.finish_and_clear();
-        let Some(folder) = folder else { return Ok(summaries) };
+        let mut swept = Swept { summaries, reasons, is_interrupted };
+        let Some(folder) = folder else { return Ok(swept) };
+        if is_interrupted {
+            crate::cli::progress::note("note: writing the files; Ctrl-C again ends at once");
+        }
         if kept.reused() > 0 {
             let seeds = count(kept.reused(), "seed");
             let blocks = folder.join("blocks");
@@ -147,22 +163,35 @@ impl Plan<'_> {
             ));
         }
         mishaps.keep(records.map_or(Ok(()), Records::keep));
-        if announce_long_failures(&summaries) {
-            // An interrupted command must leave its verdict behind.
-            mishaps.keep(write_summaries(&summaries, &suffix, folder));
+        self.write(&sweeps, &mut swept.summaries, folder, baseline, mishaps);
+        Ok(swept)
+    }
+
+    /// Writes the failure files, the summaries and the report.
+    fn write(
+        &self,
+        sweeps: &[(Sweep<'_>, &[String])],
+        summaries: &mut [SweepSummary],
+        folder: &Path,
+        baseline: &[SweepSummary],
+        mishaps: &mut Mishaps,
+    ) {
+        let suffix = self.limits.suffix();
+        if announce_long_failures(summaries) {
+            // A command that is killed now must leave its verdict behind.
+            mishaps.keep(write_summaries(summaries, &suffix, folder));
         }
-        for ((sweep, varied), summary) in sweeps.iter().zip(&mut summaries) {
+        for ((sweep, varied), summary) in sweeps.iter().zip(&mut *summaries) {
             let saved =
                 summary.violated.iter_mut().filter(|it| self.saves_expected || !it.expected);
             for violated in saved.filter(|violated| violated.is_invariant()) {
                 violated.failure = save_failure(sweep, varied, violated, folder, mishaps);
             }
         }
-        let written = write_summaries(&summaries, &suffix, folder);
-        if mishaps.keep(written).is_some() && is_whole {
-            write_report(folder, &summaries, baseline, &workers, mishaps);
+        let written = write_summaries(summaries, &suffix, folder);
+        if mishaps.keep(written).is_some() && self.limits.is_whole() {
+            write_report(folder, summaries, baseline, &Workers::new(self.limits.jobs), mishaps);
         }
-        Ok(summaries)
     }
 }
 

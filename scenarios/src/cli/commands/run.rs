@@ -18,6 +18,7 @@ use crate::cli::commands::runs::Runs;
 use crate::cli::exports::{Kind, draft_exports, exports};
 use crate::cli::{
     captions, command, comparison, engine, folder, input, limit, output, panic, premise, progress,
+    unjudged,
 };
 #[cfg(unix)]
 use crate::external::results as program_results;
@@ -62,7 +63,13 @@ pub(super) fn answer_for(
     let out = exported.unwrap_or_else(|| runs.print(&stories, &measured));
     let notes = drawn(&runs.systems) + &notes(&runs.reports, arguments) + too_long;
     let mut notes = notes + &advice(scenario, &runs.reports, arguments, has_texts);
-    notes.extend(runs.systems.iter().zip(&runs.reports).map(on_long_run));
+    for (system, report) in runs.systems.iter().zip(&runs.reports) {
+        notes += &on_long_run(system, report);
+        // Random settings draw their own faults and limits.
+        if !arguments.randomize {
+            notes += &unjudged::of_run(system, &report.outcome);
+        }
+    }
     Ok(with_results(Answer { out, notes, code }, &runs.systems, arguments))
 }
 
@@ -272,7 +279,7 @@ fn needs_all_events(scenario: &Scenario, arguments: &RunArguments) -> bool {
 }
 
 /// How to get what a limit or an outline has left out.
-fn on_long_run((system, report): (&Randomized, &Report)) -> String {
+fn on_long_run(system: &Randomized, report: &Report) -> String {
     if report.outcome.stopped == Stopped::EventLimit {
         limit::advice(system, &report.outcome)
     } else if report.trace.outlined().is_empty() {

@@ -19,7 +19,7 @@ use crate::cli::args::{Format, ShrinkArguments};
 use crate::cli::commands::replay::{recurring, report_of_failure};
 use crate::cli::mishaps::Mishaps;
 use crate::cli::program::localize;
-use crate::cli::{command, files, folder, input, output};
+use crate::cli::{command, files, folder, input, interrupt, output};
 use crate::scenario::Scenario;
 use crate::scenario::randomized;
 
@@ -59,7 +59,11 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
     advice::before_runs(u64::try_from(4 * (size.steps + size.operations)).unwrap_or(u64::MAX));
     let began = Clock::now();
     let mut mishaps = Mishaps::default();
+    let workers = interrupt::workers(arguments.jobs);
     let small = mishaps.keep(guarded(|| shrink(&found, &workers)));
+    if workers.is_interrupted() {
+        mishaps.note(interrupt::NOTE);
+    }
     let Small { failure, runs } = small.unwrap_or(Small { failure: found.clone(), runs: 0 });
     let dropped_mutant = found.mutant().filter(|_| failure.mutant().is_none());
     let is_written = mishaps.keep(write(&failure, &file)).is_some();

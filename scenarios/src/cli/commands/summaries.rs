@@ -2,9 +2,9 @@
 
 use std::ffi::OsString;
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
-use partitura::document::{Document, Problem};
+use partitura::document::{Document, Problem, was_read};
 use partitura::failure::BYTES_MAX;
 use reports::sweep;
 use reports::sweep::{FORMAT, Judgment, Seeds, SweepSummary, replayed};
@@ -16,7 +16,7 @@ use crate::cli::commands::verdict::Verdict;
 use crate::cli::mishaps::Mishaps;
 use crate::cli::old_summary::OLD_FORMAT;
 use crate::cli::program::localize;
-use crate::cli::{files, input, old_summary, output, records};
+use crate::cli::{files, input, interrupt, old_summary, output, records};
 
 /// A bug in this program.
 const OUR_BUG: u8 = 101;
@@ -30,12 +30,60 @@ pub(super) struct Printing {
     /// Write a JUnit report to FILE
     #[arg(long, value_name = "FILE")]
     junit: Option<PathBuf>,
+    /// Exit with 0 if `--budget` has left seeds out, and the others have shown all that is expected
+    #[arg(long)]
+    allow_unfinished: bool,
     /// Output format: text or json
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
     pub(super) format: Format,
 }
 
+/// The results of the sweeps of one command.
+pub(super) struct Swept {
+    pub(super) summaries: Vec<SweepSummary>,
+    /// For each summary, why it is undecided and what would decide it. Finding that out takes
+    /// further runs, so it is no part of a summary, which must be the same after `merge`.
+    pub(super) reasons: Vec<Vec<String>>,
+    pub(super) is_interrupted: bool,
+}
+
+impl Swept {
+    /// The summaries for people: with those reasons.
+    pub(super) fn explained(&self) -> Vec<SweepSummary> {
+        let mut summaries = self.summaries.clone();
+        for (summary, reasons) in summaries.iter_mut().zip(&self.reasons) {
+            if !summary.awaits_merge() {
+                summary.unmet.extend(reasons.iter().cloned());
+            }
+        }
+        summaries
+    }
+
+    /// Notes with the reasons of the summaries that `is_noted` accepts.
+    fn note_reasons(&self, is_noted: &dyn Fn(&SweepSummary) -> bool, mishaps: &mut Mishaps) {
+        for (summary, reasons) in self.summaries.iter().zip(&self.reasons) {
+            if is_noted(summary) && !reasons.is_empty() {
+                mishaps.note(&format!("note: {}: {}\n", summary.label(), reasons.join("; ")));
+            }
+        }
+    }
+}
+
 impl Printing {
+    /// The exit code. Adds the notes that it needs.
+    pub(super) fn code(&self, swept: &Swept, mishaps: &mut Mishaps) -> u8 {
+        swept.note_reasons(&SweepSummary::awaits_merge, mishaps);
+        if swept.is_interrupted {
+            mishaps.note(interrupt::NOTE);
+        }
+        let allows_unfinished = self.allow_unfinished && !swept.is_interrupted;
+        let code = code(&swept.summaries, allows_unfinished);
+        if code == MET && swept.summaries.iter().any(SweepSummary::is_only_unfinished) {
+            mishaps.note("warning: not all seeds were run; `--allow-unfinished` accepts that\n");
+        }
+        code
+    }
+
     /// Checks that the JUnit report can be written, and returns the summaries of the baseline.
     /// `out` is the output directory, which may not exist yet.
     pub(super) fn prepare(
@@ -81,10 +129,49 @@ impl Printing {
     }
 }
 
-/// Removes the results of an earlier sweep: they must not stand in for one that is killed.
+/// Removes the results of an earlier sweep: they must not stand in for one that is killed, nor lie
+/// beside those of one that passes.
 pub(super) fn remove_results(folder: &Path, part: &str) -> Result<(), Problem> {
+    remove_failures(folder, part)?;
+    remove_summary(folder, part)
+}
+
+/// Removes a summary, with its records and its report.
+pub(super) fn remove_summary(folder: &Path, part: &str) -> Result<(), Problem> {
     let names = [format!("summary{part}.json"), records::name(part), format!("report{part}.html")];
     names.iter().try_for_each(|name| remove(&folder.join(name)))
+}
+
+/// Removes the failure files and the charts that the summary in a folder names. Any other file may
+/// be the user's, or that of another shard.
+pub(super) fn remove_failures(folder: &Path, part: &str) -> Result<(), Problem> {
+    let text = std::fs::read(folder.join(format!("summary{part}.json"))).unwrap_or_default();
+    let value = serde_json::from_slice(&text).unwrap_or_default();
+    let summaries = parse_summaries("", value).unwrap_or_default();
+    for (index, summary) in summaries.iter().enumerate() {
+        let mut names = vec![chart_name(&summaries, index, part)];
+        for failure in summary.violated.iter().flat_map(|violated| &violated.failure) {
+            let stem = failure.trim_end_matches(".json");
+            for form in ["", "-shrunk"] {
+                names.extend(["json", "svg", "html"].map(|end| format!("{stem}{form}.{end}")));
+            }
+        }
+        for name in names.iter().filter(|name| is_inside(name)) {
+            let file = folder.join(name);
+            // `test --regressions` can replay the failures of its own output.
+            if !was_read(&file) {
+                remove(&file)?;
+            }
+        }
+    }
+    // This fails unless the folder is empty.
+    let _ignored = std::fs::remove_dir(folder.join("failures"));
+    Ok(())
+}
+
+/// True if a name from a summary stays in the folder that it is joined to.
+pub(super) fn is_inside(name: &str) -> bool {
+    Path::new(name).components().all(|part| matches!(part, Component::Normal(_)))
 }
 
 fn remove(file: &Path) -> Result<(), Problem> {
@@ -97,22 +184,26 @@ fn remove(file: &Path) -> Result<(), Problem> {
 /// Prints summaries, writes the JUnit report, and annotates a workflow on GitHub. `folders` may
 /// contain the failure files. More than `printed_max` summaries are printed as one verdict.
 pub(super) fn printed(
-    summaries: &[SweepSummary],
+    swept: &Swept,
     printing: &Printing,
     folders: &[PathBuf],
     printed_max: usize,
     mut mishaps: Mishaps,
 ) -> Answer {
-    let located = &locate_failures(summaries, folders);
+    let located = &locate_failures(&swept.explained(), folders);
     let notes = printing.report_to_ci(located, &mut mishaps);
     let out = match printing.format {
-        Format::Json => json(summaries),
+        Format::Json => {
+            swept.note_reasons(&|summary| !summary.awaits_merge(), &mut mishaps);
+            json(&swept.summaries)
+        }
         Format::Text if located.len() > printed_max || replayed(located).next().is_some() => {
             localize(&Verdict::of(located).text())
         }
         Format::Text => localize(&located.iter().map(output::sweep).collect::<Vec<_>>().join("\n")),
     };
-    mishaps.report(Answer { out, notes, code: code(summaries) })
+    let code = printing.code(swept, &mut mishaps);
+    mishaps.report(Answer { out, notes, code })
 }
 
 /// The same summaries with paths of failure files from the current directory.
@@ -213,12 +304,13 @@ pub(super) fn chart_name(summaries: &[SweepSummary], index: usize, part: &str) -
     format!("{}-{}{several}{part}.svg", summaries[index].scenario, summaries[index].system)
 }
 
-/// The exit code.
-pub(super) fn code(summaries: &[SweepSummary]) -> u8 {
+fn code(summaries: &[SweepSummary], allows_unfinished: bool) -> u8 {
     if summaries.iter().any(|summary| summary.panicked.is_some()) {
         return OUR_BUG;
     }
-    let sweeps = summaries.iter().filter(|it| !it.awaits_merge()).map(|it| it.expectation);
+    let is_accepted =
+        |it: &SweepSummary| it.awaits_merge() || (allows_unfinished && it.is_only_unfinished());
+    let sweeps = summaries.iter().filter(|it| !is_accepted(it)).map(|it| it.expectation);
     match sweeps.chain(replayed(summaries).map(|it| it.expectation)).min() {
         Some(Judgment::NotMet) => UNMET,
         Some(Judgment::Undecided) => UNDECIDED,

@@ -7,6 +7,7 @@ use partitura::document::Problem;
 use partitura::sweep::{Workers, guarded, variations};
 use reports::sweep::SweepSummary;
 
+use crate::cli::account::Account;
 use crate::cli::answer::Answer;
 use crate::cli::commands::plan::{Case, Limits, Plan, label, sweeps};
 use crate::cli::commands::summaries::{Printing, printed};
@@ -14,7 +15,7 @@ use crate::cli::language::LanguageArguments;
 use crate::cli::mishaps::Mishaps;
 use crate::cli::names::{MutantName, ScenarioName};
 use crate::cli::ranges::SeedRange;
-use crate::cli::{charts, comparison, folder, input};
+use crate::cli::{charts, comparison, folder};
 
 /// More sweeps than this are printed as one verdict.
 const PRINTED_MAX: usize = 32;
@@ -22,7 +23,7 @@ const PRINTED_MAX: usize = 32;
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(crate) struct SweepArguments {
-    /// Scenarios: NAME, NAME@VARIANT or a file
+    /// Scenarios: NAME, NAME@VARIANT, a file or a folder
     #[arg(value_name = "SCENARIO", required = true)]
     #[arg(value_parser = ScenarioName, hide_possible_values = true)]
     names: Vec<String>,
@@ -67,22 +68,29 @@ pub(crate) struct SweepArguments {
 
 pub(crate) fn answer(arguments: &SweepArguments) -> Result<Answer, Problem> {
     let SweepArguments { seeds, limits, fail_fast: fails_fast, .. } = *arguments;
-    let cases = &cases(arguments)?;
+    let mut account = Account::default();
+    let cases = &cases(arguments, &mut account)?;
     let scenario = cases.first().map(|case| &case.scenario);
     let _language = arguments.language.load()?.enter_command("sweep", scenario);
     let plan = Plan { cases, seeds, limits, fails_fast, saves_expected: true, replayed: &[] };
     let folder = (!arguments.no_files).then(|| folder(arguments, &plan)).transpose()?;
     let baseline = arguments.printing.prepare(folder.as_deref(), limits.is_whole())?;
     let mut mishaps = Mishaps::default();
-    let summaries = plan.run(folder.as_deref(), &baseline, &mut mishaps)?;
+    if arguments.names.iter().any(|name| is_folder(name)) {
+        account.settle();
+        mishaps.note(&account.text());
+    }
+    let swept = plan.run(folder.as_deref(), &baseline, &mut mishaps)?;
     let runs_all = limits.is_whole() && limits.budget.is_none();
     if let Some(folder) = &folder
         && (arguments.charts || runs_all)
+        && !swept.is_interrupted
     {
-        let notes = mishaps.keep(guarded(|| write_charts(arguments, &plan, &summaries, folder)));
+        let summaries = &swept.summaries;
+        let notes = mishaps.keep(guarded(|| write_charts(arguments, &plan, summaries, folder)));
         mishaps.note(&notes.unwrap_or_default());
     }
-    Ok(printed(&summaries, &arguments.printing, folder.as_slice(), PRINTED_MAX, mishaps))
+    Ok(printed(&swept, &arguments.printing, folder.as_slice(), PRINTED_MAX, mishaps))
 }
 
 /// Writes the charts that the scenarios declare, and those of comparisons. Returns notes.
@@ -102,11 +110,19 @@ fn write_charts(
 }
 
 /// Combines each scenario with each combination of varied values.
-fn cases(arguments: &SweepArguments) -> Result<Vec<Case>, Problem> {
+fn cases(arguments: &SweepArguments, account: &mut Account) -> Result<Vec<Case>, Problem> {
+    let mut scenarios = Vec::new();
+    for name in &arguments.names {
+        if is_folder(name) {
+            scenarios.extend(account.load_folder(name)?);
+        } else {
+            scenarios.push(account.load(name)?);
+        }
+    }
     let mut cases = Vec::new();
     let variations = variations(&arguments.vary)?;
-    for name in &arguments.names {
-        let base = input::scenario(name)?.with_sets(&arguments.sets)?;
+    for scenario in scenarios {
+        let base = scenario.with_sets(&arguments.sets)?;
         for values in &variations {
             let scenario = base.clone().with_sets(values)?;
             let sets = arguments.sets.iter().chain(values).cloned().collect();
@@ -118,6 +134,11 @@ fn cases(arguments: &SweepArguments) -> Result<Vec<Case>, Problem> {
         }
     }
     Ok(cases)
+}
+
+/// The exact name of a scenario stays that, also beside a folder that has the output of its run.
+fn is_folder(name: &str) -> bool {
+    Path::new(name).is_dir() && crate::catalog::find(name).is_none()
 }
 
 /// The output folder.

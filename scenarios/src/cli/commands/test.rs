@@ -5,24 +5,22 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use partitura::check::is_path;
-use partitura::document::{Document, Problem};
-use partitura::failure::{BYTES_MAX, failure_files};
+use partitura::document::Problem;
+use partitura::failure::{FailureFiles, Skipped, failure_files};
 use partitura::sweep::{Workers, panics_are_results};
 use reports::sweep::Replayed;
 
+use crate::cli::account::Account;
 use crate::cli::answer::Answer;
 use crate::cli::args::Format;
 use crate::cli::commands::plan::{Case, Limits, Plan};
-use crate::cli::commands::summaries::{Printing, code, locate_failures};
+use crate::cli::commands::summaries::{Printing, locate_failures};
 use crate::cli::commands::verdict::Verdict;
 use crate::cli::mishaps::Mishaps;
 use crate::cli::program::localize;
 use crate::cli::ranges::SeedRange;
 use crate::cli::{folder, index, input, output};
 use crate::scenario::Scenario;
-
-/// Folders that have the files of programs, and none of their user.
-const OTHER_FOLDERS: [&str; 3] = ["partitura-out", "target", "node_modules"];
 
 #[derive(Debug, Args)]
 pub(crate) struct TestArguments {
@@ -64,47 +62,59 @@ pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
     let folder = (!arguments.no_files).then(|| arguments.out.clone());
     let baseline = printing.prepare(folder.as_deref(), limits.is_whole())?;
     folder::check_path(&arguments.out)?;
-    let (cases, skipped) = cases(arguments)?;
+    let mut account = Account::default();
+    let cases = cases(arguments, &mut account)?;
     let scenarios: Vec<_> = cases.iter().map(|case| (*case.scenario).clone()).collect();
-    let replayed =
-        &replay_all(arguments.regressions.as_deref(), &scenarios, &Workers::new(limits.jobs))?;
+    let replayed = &replay_all(arguments, &scenarios, &mut account)?;
+    account.settle();
     let plan =
         Plan { cases: &cases, seeds, limits, fails_fast: false, saves_expected: false, replayed };
     let mut mishaps = Mishaps::default();
-    let summaries = plan.run(folder.as_deref(), &baseline, &mut mishaps)?;
-    let located = locate_failures(&summaries, folder.as_slice());
+    let swept = plan.run(folder.as_deref(), &baseline, &mut mishaps)?;
+    let located = locate_failures(&swept.explained(), folder.as_slice());
     let notes = printing.report_to_ci(&located, &mut mishaps);
     if let Some(folder) = arguments.regressions.as_ref().filter(|_| replayed.is_empty()) {
         mishaps.note(&format!("note: `{}` has no failure file to replay\n", folder.display()));
     }
-    if skipped > 0 {
-        mishaps.note(&format!("{skipped} skipped as slow; `--slow` runs them\n"));
-    }
-    let verdict = Verdict::of(&located);
+    let verdict = Verdict::of(&located).with_input(account);
     let out = match printing.format {
         Format::Json => output::pretty(&verdict),
         Format::Text => localize(&verdict.text()),
     };
-    Ok(mishaps.report(Answer { out, notes, code: code(&summaries) }))
+    let code = printing.code(&swept, &mut mishaps);
+    Ok(mishaps.report(Answer { out, notes, code }))
 }
 
-/// The scenarios that match, or those of the given files, with their variants. Also returns
-/// the number of skipped ones.
-fn cases(arguments: &TestArguments) -> Result<(Vec<Case>, usize), Problem> {
+/// The scenarios of the given files and folders, or else those of the catalog that match. Each
+/// comes with its variants.
+fn cases(arguments: &TestArguments, account: &mut Account) -> Result<Vec<Case>, Problem> {
     let words = &arguments.words;
+    let family = arguments.family.as_deref();
     let mut scenarios = Vec::new();
-    let files = words.iter().map(|word| files_of(word)).collect::<Result<Vec<_>, _>>()?.concat();
-    if files.iter().any(|word| is_path(word)) {
-        for file in &files {
-            scenarios.extend(input::scenario(file)?.with_variants()?);
+    if words.iter().any(|word| is_path(word) || Path::new(word).is_dir()) {
+        for word in words {
+            if Path::new(word).is_dir() {
+                scenarios.extend(account.load_folder(word)?);
+            } else {
+                scenarios.extend(account.load(word)?.with_variants()?);
+            }
+        }
+        if let Some(family) = family {
+            let is_other = |scenario: &Scenario| !belongs_to(scenario, family);
+            skip(&mut scenarios, &is_other, "not of the `--family`", account);
+            if scenarios.is_empty() {
+                return Err(Problem::new(format!("no selected scenario belongs to `{family}`")));
+            }
         }
     } else {
-        for found in index::matching(words, arguments.family.as_deref())? {
-            scenarios.push(Scenario::load(&found.name)?);
+        for found in index::matching(words, family)? {
+            scenarios.push(account.load(&found.name)?);
         }
+        account.words.clone_from(words);
     }
-    let (scenarios, skipped): (Vec<_>, Vec<_>) =
-        scenarios.into_iter().partition(|scenario| arguments.slow || !scenario.is_slow());
+    if !arguments.slow {
+        skip(&mut scenarios, &|scenario| scenario.is_slow(), "slow; `--slow` runs them", account);
+    }
     if scenarios.is_empty() {
         let hint = "`--slow` runs them".to_owned();
         return Err(Problem::new("all selected scenarios have the tag `slow`").hint(hint));
@@ -113,66 +123,40 @@ fn cases(arguments: &TestArguments) -> Result<(Vec<Case>, usize), Problem> {
         let randomizes = arguments.randomize && scenario.file.chaos.is_some();
         Case::new(scenario, randomizes)
     };
-    Ok((scenarios.into_iter().map(case).collect(), skipped.len()))
+    Ok(scenarios.into_iter().map(case).collect())
 }
 
-/// The scenario files in a folder and below it, or else the word itself.
-fn files_of(word: &str) -> Result<Vec<String>, Problem> {
-    let folder = Path::new(word);
-    let files = if folder.is_dir() { scenario_files(folder)? } else { Vec::new() };
-    if !files.is_empty() {
-        return Ok(files);
-    }
-    // A folder without scenarios can have the name of a family, such as `raft`.
-    if folder.is_dir() && (is_path(word) || index::matching(&[word.to_owned()], None).is_err()) {
-        let hint = "`--regressions DIR` replays a folder of failure files".to_owned();
-        return Err(Problem::new(format!("the folder `{word}` has no scenario file")).hint(hint));
-    }
-    Ok(vec![word.to_owned()])
+fn belongs_to(scenario: &Scenario, family: &str) -> bool {
+    let mut systems = scenario.file.systems.iter();
+    scenario.family() == family || systems.any(|system| system.protocol == family)
 }
 
-fn scenario_files(folder: &Path) -> Result<Vec<String>, Problem> {
-    let unreadable = |error| Problem::new(format!("cannot read `{}`: {error}", folder.display()));
-    let mut entries: Vec<_> = std::fs::read_dir(folder).map_err(unreadable)?.flatten().collect();
-    entries.sort_by_key(std::fs::DirEntry::file_name);
-    let mut files = Vec::new();
-    for entry in entries {
-        let name = entry.file_name().to_string_lossy().into_owned();
-        let path = entry.path().display().to_string();
-        if name.starts_with('.') || OTHER_FOLDERS.contains(&name.as_str()) {
-            continue;
-        }
-        // Links to folders are not followed: they can form a cycle.
-        if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-            files.extend(scenario_files(&entry.path())?);
-        } else if is_path(&name) && may_be_scenario(&path) {
-            files.push(path);
-        }
-    }
-    Ok(files)
+/// Moves some scenarios to those that the account lists as skipped.
+fn skip(
+    scenarios: &mut Vec<Scenario>,
+    is_skipped: &dyn Fn(&Scenario) -> bool,
+    why: &'static str,
+    account: &mut Account,
+) {
+    let skipped = scenarios.extract_if(.., |scenario| is_skipped(scenario));
+    account.skipped.extend(skipped.map(|scenario| Skipped { name: scenario.label(), why }));
 }
 
-/// False for JSON of another kind. A file that cannot be read must not be skipped silently.
-fn may_be_scenario(file: &str) -> bool {
-    let document =
-        input::read(file).and_then(|text| Document::parse_at_most(file, &text, BYTES_MAX));
-    document.is_err()
-        || document.is_ok_and(|document| {
-            let has = |field: &str| !document.value[field].is_null();
-            document.value["format"].is_number() || has("systems") || has("lesson")
-        })
-}
-
-/// Replays the failure files in a folder. The default one need not exist.
+/// Replays the failure files in the folder of regressions. The default one need not exist.
 fn replay_all(
-    given: Option<&Path>,
+    arguments: &TestArguments,
     scenarios: &[partitura::Scenario],
-    workers: &Workers,
+    account: &mut Account,
 ) -> Result<Vec<Replayed>, Problem> {
+    let given = arguments.regressions.as_deref();
     let folder = given.unwrap_or(Path::new("regressions"));
     if given.is_none() && folder.try_exists().is_ok_and(|exists| !exists) {
         return Ok(Vec::new());
     }
+    let FailureFiles { files, skipped } = failure_files(folder)?;
+    account.skipped.extend(skipped);
+    account.failure_files.clone_from(&files);
     panics_are_results();
-    failure_files(folder)?.iter().map(|file| input::replayed(file, scenarios, workers)).collect()
+    let workers = Workers::new(arguments.limits.jobs);
+    files.iter().map(|file| input::replayed(file, scenarios, &workers)).collect()
 }

@@ -6,6 +6,7 @@ use reports::lang::translate;
 use reports::sweep::{Judgment, Replayed, SweepSummary, count, replayed};
 use serde::Serialize;
 
+use crate::cli::account::Account;
 use crate::cli::command;
 
 /// The number of scenarios listed as the slowest.
@@ -29,6 +30,9 @@ pub(super) struct Verdict {
     problems: Vec<Finding>,
     /// What became of the failure files that passed, and what a small sample did not show.
     notes: Vec<Note>,
+    /// What was read and what was skipped.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    input: Option<Account>,
     #[serde(skip)]
     slowest: Vec<String>,
 }
@@ -40,6 +44,8 @@ struct Finding {
     why: Vec<String>,
     command: String,
     is_undecided: bool,
+    /// True if it is undecided only because seeds were left.
+    is_unfinished: bool,
 }
 
 /// A remark on a test that passed.
@@ -77,8 +83,13 @@ impl Verdict {
             seeds: summaries.iter().map(|summary| summary.seeds.run).sum(),
             problems,
             notes: notes(summaries),
+            input: None,
             slowest: slowest.map(|it| format!("{} {} s", it.scenario, it.timing.wall_s)).collect(),
         }
+    }
+
+    pub(super) fn with_input(self, input: Account) -> Self {
+        Self { input: Some(input), ..self }
     }
 
     pub(super) fn text(&self) -> String {
@@ -89,11 +100,12 @@ impl Verdict {
         for Note { name, text } in &self.known_failures {
             let _infallible = writeln!(out, "! {name}: {}", translate(text));
         }
-        for Finding { name, why, command, is_undecided } in &self.problems {
+        for Finding { name, why, command, is_undecided, .. } in &self.problems {
             let sign = if *is_undecided { '?' } else { '✕' };
             let why = why.join("; ");
             let _infallible = writeln!(out, "{sign} {name}: {}\n    {command}", translate(&why));
         }
+        out.extend(self.input.as_ref().map(Account::text));
         format!("{out}{}\n{}\n", translate(&self.effort()), translate(&self.counts()))
     }
 
@@ -126,7 +138,8 @@ impl Verdict {
 fn notes(summaries: &[SweepSummary]) -> Vec<Note> {
     let passed = replayed(summaries).filter(|replayed| replayed.expectation == Judgment::Met);
     let of_files = passed.filter(|passed| !passed.is_known_failure()).map(Note::of_replay);
-    let of_sweeps = summaries.iter().flat_map(|summary| {
+    // Any other sweep has a line of its own, and must not appear with the sign of a pass.
+    let of_sweeps = summaries.iter().filter(|summary| summary.is_met()).flat_map(|summary| {
         summary.notes().into_iter().map(|text| Note { name: summary.label(), text })
     });
     of_files.chain(of_sweeps).collect()
@@ -147,6 +160,7 @@ impl Finding {
             why: vec![why],
             command,
             is_undecided,
+            is_unfinished: false,
         })
     }
 
@@ -163,6 +177,7 @@ impl Finding {
             why: summary.unmet.iter().cloned().chain(limit.map(str::to_owned)).collect(),
             command: violated.or(aborted).unwrap_or_else(|| summary.sweep_command()),
             is_undecided: summary.is_undecided(),
+            is_unfinished: summary.is_only_unfinished(),
         }
     }
 }

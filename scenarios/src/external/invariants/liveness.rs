@@ -26,7 +26,8 @@ pub(super) fn progress(run: &Observed<'_>) -> Judged {
     for (server, operations) in by_server {
         let errors = operations.iter().map(|operation| operation.error());
         match errors.collect::<Option<Vec<_>>>().as_deref() {
-            Some([first, _, ..]) => {
+            Some([_, _, ..]) => {
+                let first = run.failure(operations[0]);
                 let count = operations.len();
                 let since = operations[0].record.invoked_at;
                 let why = format!(

@@ -1,12 +1,15 @@
 //! The client history, together with the requests and results of the workload.
 
+use std::collections::BTreeMap;
+
 use history_checkers::Completion;
-use sim_engine::{End, Ending, Instant, OperationRecord, Reply, Violation, Window};
+use sim_engine::{End, Ending, Instant, NodeId, OperationRecord, Reply, Violation, Window};
 
 use crate::external::call::{Call, REFUSALS, REJECTIONS};
 use crate::external::client::contact;
 use crate::external::message::excerpt;
 use crate::external::node::{Proxy, Session};
+use crate::external::process::log_end;
 use crate::workloads::{self, Breach, Request};
 
 /// What the clients of a run have observed.
@@ -14,6 +17,8 @@ pub(super) struct Observed<'r> {
     pub(super) end: &'r End<'r, Proxy>,
     pub(super) operations: Vec<Exchange<'r>>,
     recovery: Option<&'r Window>,
+    /// What each server wrote to stderr.
+    logs: &'r BTreeMap<NodeId, Vec<u8>>,
 }
 
 /// An operation with its request.
@@ -105,7 +110,7 @@ impl<'r> Observed<'r> {
             };
             calls.iter().enumerate().map(exchange)
         });
-        Self { end, operations: operations.collect(), recovery }
+        Self { end, operations: operations.collect(), recovery, logs: &session.logs }
     }
 
     pub(super) fn acknowledged(&self) -> impl Iterator<Item = Exchange<'r>> {
@@ -187,6 +192,19 @@ impl<'r> Observed<'r> {
             }
         };
         violation(why, &witnesses.iter().map(|at| self.operations[*at]).collect::<Vec<_>>())
+    }
+
+    /// Returns how an operation failed. If its server did not answer, this quotes its stderr.
+    pub(super) fn failure(&self, operation: Exchange<'_>) -> String {
+        let error = operation.error().unwrap_or_default();
+        let server = contact(self.end.node_list(), operation.record.client);
+        match (operation.ending(), self.logs.get(&server)) {
+            (Some(Ending::Unknown(_)), Some(log)) => {
+                let name = format!("the stderr of {}", self.server(operation));
+                format!("{error}{}", log_end(log, &name))
+            }
+            (_, _) => error.to_owned(),
+        }
     }
 
     /// Returns the name of the server that received an operation.

@@ -27,7 +27,7 @@ pub(super) fn each_type(run: &Observed<'_>) -> Judged {
             continue;
         };
         let count = operations.len();
-        let error = witness.error().unwrap_or_default();
+        let error = run.failure(*witness);
         let why = format!("none of {count} `{name}` requests succeeded; one ended with: {error}");
         return Err(violation(why, &[*witness]));
     }
@@ -49,7 +49,7 @@ pub(super) fn availability(run: &Observed<'_>) -> Judged {
         "{served} of {all} requests succeeded, but {required} must; `{}` at {} ended with: {}",
         first.words(),
         run.server(*first),
-        first.error().unwrap_or_default(),
+        run.failure(*first),
     );
     Err(violation(why, &[*first]))
 }

@@ -226,18 +226,7 @@ impl Process {
 
     /// Returns a clause with the last lines of stderr, if there are any.
     pub(super) fn log_end(&self) -> String {
-        let log = String::from_utf8_lossy(&self.log);
-        let lines = log.lines().rev().filter(|line| !line.trim().is_empty());
-        // The cause of a crash often precedes a stack trace.
-        let is_cause = |line: &&str| {
-            ["panic: ", "fatal error: ", "Error: ", "Exception"].iter().any(|it| line.contains(it))
-        };
-        if let Some(cause) = lines.clone().take(100).find(is_cause) {
-            return format!("; its stderr has `{}`", excerpt(cause, 200));
-        }
-        let last = lines.take(2).map(|line| format!("`{}`", excerpt(line, 160)));
-        let last = last.reduce(|later, earlier| format!("{earlier}, {later}"));
-        last.map(|lines| format!("; its stderr ends with {lines}")).unwrap_or_default()
+        log_end(&self.log, "its stderr")
     }
 
     pub(super) fn set_paused(&mut self, is_paused: bool) {
@@ -261,6 +250,22 @@ impl Drop for Process {
         self.signal(Signal::KILL);
         let _ignored = self.child.wait();
     }
+}
+
+/// Returns a clause with the last lines of a log, if there are any. `name` is its subject.
+pub(super) fn log_end(log: &[u8], name: &str) -> String {
+    let log = String::from_utf8_lossy(log);
+    let lines = log.lines().rev().filter(|line| !line.trim().is_empty());
+    // The cause of a crash often precedes a stack trace.
+    let is_cause = |line: &&str| {
+        ["panic: ", "fatal error: ", "Error: ", "Exception"].iter().any(|it| line.contains(it))
+    };
+    if let Some(cause) = lines.clone().take(100).find(is_cause) {
+        return format!("; {name} has `{}`", excerpt(cause, 200));
+    }
+    let last = lines.take(2).map(|line| format!("`{}`", excerpt(line, 160)));
+    let last = last.reduce(|later, earlier| format!("{earlier}, {later}"));
+    last.map(|lines| format!("; {name} ends with {lines}")).unwrap_or_default()
 }
 
 /// Appends up to one full pipe. Returns `false` if it is closed.

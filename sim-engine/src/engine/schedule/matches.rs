@@ -5,6 +5,7 @@ use std::convert::Infallible;
 
 use crate::engine::Simulation;
 use crate::id::NodeId;
+use crate::protocol::node::Admin;
 use crate::protocol::node::{Meaning, Node};
 use crate::scenario::faults::DiskCondition;
 use crate::scenario::{Action, Selector};
@@ -54,6 +55,25 @@ impl<N: Node> Simulation<N> {
             Action::Mark => {}
         }
         all
+    }
+
+    /// Replaces the selectors in the arguments of a command with the names of their nodes. Returns
+    /// false if one of them does not match exactly one node: the command is then not sent.
+    pub(super) fn name_nodes_of_command(&self, action: &mut Action<N::Admin>) -> bool {
+        let Action::Admin { command, .. } = action else { return true };
+        let mut named = Vec::new();
+        let mut is_complete = true;
+        command.rename_nodes(&mut |name| {
+            if let Some(id) = self.node_list.find(name) {
+                named.push(id);
+            } else if let [id] = self.find(&Selector::parse(name), &named)[..] {
+                named.push(id);
+                self.node_list.name(id).clone_into(name);
+            } else {
+                is_complete = false;
+            }
+        });
+        is_complete
     }
 
     /// A command causes no event at its nodes, so only its step can name it.

@@ -116,7 +116,7 @@ impl<N: Node> Simulation<N> {
 
     pub(super) fn execute_step(&mut self, step_index: u32) {
         let index = usize::try_from(step_index).unwrap_or(0);
-        let step = self.plan.steps[index].clone();
+        let mut step = self.plan.steps[index].clone();
         let event = self.next_id();
         self.count(NodeId::new(0), code::STEP);
         self.digest.word(u64::from(step_index));
@@ -125,6 +125,7 @@ impl<N: Node> Simulation<N> {
             self.plan.bound.insert(Selector::THAT_NODE.to_owned(), *node);
         }
         let no_node_is_bound = self.bind(&step.bind);
+        let is_complete = self.name_nodes_of_command(&mut step.action);
         let say = step.say.clone().filter(|_| is_first);
         let limit = self.limit_of_step(step_index);
         self.record(event, None, None, |simulation| EventKind::Step {
@@ -133,7 +134,9 @@ impl<N: Node> Simulation<N> {
             did: if limit.is_some() { "shorten" } else { step.action.kind() }.to_owned(),
             meant: simulation.meant(&step.action),
         });
-        self.declare(event, |simulation| simulation.meanings_of_action(&step.action));
+        if is_complete {
+            self.declare(event, |simulation| simulation.meanings_of_action(&step.action));
+        }
         if let Action::Fault(Fault::Restart(restart)) = &step.action
             && self.node_list.moving_steps.contains(&step_index)
         {
@@ -142,7 +145,7 @@ impl<N: Node> Simulation<N> {
         if let Some(limit) = limit {
             self.shorten_timers(limit, event);
         }
-        let changed = self.apply_action(&step.action, event);
+        let changed = if is_complete { self.apply_action(&step.action, event) } else { 0 };
         if (changed == 0 || no_node_is_bound)
             && !step.may_miss
             && !self.plan.idle.contains(&step_index)

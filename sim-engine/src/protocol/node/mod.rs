@@ -287,7 +287,13 @@ pub trait Timer: Data + Copy {
 }
 
 /// A command that an administrator can send to any node.
-pub trait Admin: DeserializeOwned + Data + Display {}
+pub trait Admin: DeserializeOwned + Data + Display {
+    /// Calls `rename` for each argument that names a node.
+    ///
+    /// A scenario is then refused if such a name is unknown. It may also be a selector or a bound
+    /// name, which the engine replaces with the name of its node when the step is executed.
+    fn rename_nodes(&mut self, _rename: &mut dyn FnMut(&mut String)) {}
+}
 
 /// A fact that a node emits, like a line in its log. Invariants, scenarios and figures read facts.
 pub trait Fact: Data {

@@ -136,6 +136,24 @@ impl TryFrom<String> for CommandLine {
 }
 
 impl CommandLine {
+    /// Calls `rename` for the node that a command of a cluster names, and keeps the text in step.
+    pub(crate) fn rename_node(&mut self, rename: &mut dyn FnMut(&mut String)) {
+        let Command::Cluster(command) = &mut self.command else { return };
+        let (ClusterCommand::Meet(node)
+        | ClusterCommand::Replicate(node)
+        | ClusterCommand::Forget(node)
+        | ClusterCommand::SetSlot(_, _, node)
+        | ClusterCommand::Migrate { to: node, .. }) = &mut **command
+        else {
+            return;
+        };
+        let before = node.clone();
+        rename(node);
+        if *node != before {
+            self.text = self.text.replacen(&format!(" {before}"), &format!(" {node}"), 1);
+        }
+    }
+
     /// Reads a command that a client can send.
     pub(crate) fn of_client(text: &str) -> Result<Self, String> {
         let words: Vec<&str> = text.split_whitespace().collect();

@@ -6,7 +6,7 @@
 use std::sync::mpsc::{Receiver, Sender, channel};
 
 use sim_engine::{
-    End, Fact, Instant, Invariant, Look, Meaning, Moment, Node, NodeId, NodeList, Violation,
+    Admin, End, Fact, Instant, Invariant, Look, Meaning, Moment, Node, NodeId, NodeList, Violation,
 };
 
 /// What the observer has seen in a run.
@@ -37,14 +37,26 @@ pub(super) struct Command {
 pub(crate) struct Spelling {
     /// Identifies the command, whose type the observer does not know.
     debug: String,
+    /// True if the command selects a node. `debug` then has no names of nodes: they vary.
+    has_selector: bool,
     typed: String,
 }
 
 impl Spelling {
-    pub(crate) fn new(command: &impl std::fmt::Debug, typed: &str) -> Self {
+    pub(crate) fn new(mut command: impl Admin, typed: &str, nodes: &NodeList<()>) -> Self {
         let words: Vec<&str> = typed.split_whitespace().collect();
-        Self { debug: format!("{command:?}"), typed: words.join(" ") }
+        let mut has_selector = false;
+        command.rename_nodes(&mut |name| has_selector |= nodes.find(name).is_none());
+        Self { debug: identity(&command, has_selector), has_selector, typed: words.join(" ") }
     }
+}
+
+fn identity(command: &impl Admin, ignores_nodes: bool) -> String {
+    let mut command = command.clone();
+    if ignores_nodes {
+        command.rename_nodes(&mut String::clear);
+    }
+    format!("{command:?}")
 }
 
 /// A running node at the end.
@@ -119,8 +131,7 @@ impl<N: Node> Invariant<N> for Observer {
     }
 
     fn commanded(&mut self, at: Instant, node: NodeId, command: &N::Admin) {
-        let debug = format!("{command:?}");
-        let own = self.spellings.iter().filter(|spelling| spelling.debug == debug);
+        let own = self.spellings.iter().filter(|it| it.debug == identity(command, it.has_selector));
         let typed = own.map(|spelling| spelling.typed.clone()).collect();
         self.waiting.push(Command { at, node, text: command.to_string(), typed, reply: None });
     }

@@ -26,6 +26,8 @@ struct View<'a> {
     /// The name of the member that it belongs to.
     name: Option<String>,
     host: Option<String>,
+    /// The Compose service that runs with it.
+    service: Option<&'a str>,
     client_port: Option<u16>,
     /// `None` for a mere list of members.
     settings: Option<Settings>,
@@ -168,6 +170,20 @@ fn ensembles<'a>(
             return Err(view.at.problem("no file lists the members of this ensemble", hint));
         }
         if has_lists && !view.has_peers && kind == Kind::ZooKeeper {
+            // A container runs its configuration, so that is no sample.
+            if let Some(service) = view.service
+                && let Some(member) = ensembles
+                    .iter()
+                    .flatten()
+                    .flat_map(|other| &other.members)
+                    .find(|member| member.peer.host == service)
+            {
+                let what = format!(
+                    "`{service}` has no list of servers, but the others count it as server {}",
+                    member.name
+                );
+                return Err(view.at.problem(what, "it would run alone; give it the same list"));
+            }
             notes.assume("Beside an ensemble, a zoo.cfg without servers is taken for a sample.");
             continue;
         }

@@ -59,7 +59,7 @@ fn my_id(path: &str, sections: &[Section<'_>]) -> Option<u64> {
 }
 
 fn parse<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<View<'a>, Problem> {
-    let mut view = View { at: section.start(), ..View::default() };
+    let mut view = View { at: section.start(), service: section.host, ..View::default() };
     let mut settings = Settings::new();
     check_majority(section)?;
     for &at in &section.lines {

@@ -59,7 +59,7 @@ Exit codes:
   0  consistent
   1  not consistent
   2  invalid input
-  3  undecided, also if no operation succeeded";
+  3  undecided, also if no update was acknowledged";
 
 #[derive(Debug, Args)]
 #[command(after_help = HISTORY_EXAMPLES)]

@@ -12,13 +12,14 @@ use clap::value_parser;
 use partitura::document::{Problem, compact};
 use partitura::file::EXTERNAL;
 use partitura::run::prepare;
+use partitura::sweep::Workers;
 use sim_engine::{Duration, PerMillion};
 
-use crate::cli::answer::{Answer, MET, UNMET, io_problem};
+use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Format, RunArguments};
 use crate::cli::commands::run;
 use crate::cli::exports::exports;
-use crate::cli::{command, files, folder, input};
+use crate::cli::{command, files, folder, input, interrupt};
 use crate::external::{Clock, SERVICES, Topology, Workload};
 use crate::scenario::Scenario;
 use values::{CLIENTS_MAX, Clients, Distribution, time};
@@ -149,7 +150,14 @@ pub(crate) fn answer(arguments: &NodeArguments) -> Result<Answer, Problem> {
     let mut answer = Answer { notes: notes(arguments), ..Answer::default() };
     let first_seed = arguments.run.seed.unwrap_or(scenario.seed());
     let mut seed = first_seed;
+    // A single run has no result so far, so Ctrl-C ends it at once.
+    let series = (arguments.test_count > 1).then(|| interrupt::workers(None));
     for index in 0..arguments.test_count {
+        if series.as_ref().is_some_and(Workers::is_interrupted) {
+            answer.notes += interrupt::NOTE;
+            answer.code = UNDECIDED;
+            break;
+        }
         seed = first_seed.wrapping_add(index);
         let mut options = RunArguments { sets: Vec::new(), ..arguments.run.clone() };
         if arguments.test_count > 1 {
@@ -193,6 +201,9 @@ fn notes(arguments: &NodeArguments) -> String {
     for model in arguments.isolation.iter().filter(|model| !values::is_checked_fully(model)) {
         let level = values::level(model);
         let _infallible = writeln!(notes, "warning: of `{model}`, only `{level}` is checked");
+    }
+    if arguments.faults().len() < arguments.chaos.len() {
+        notes += "note: `partition` is left out: a single server has no other side\n";
     }
     if arguments.log_stderr {
         notes += "note: the output directory has the stderr of each server, such as `n0.log`\n";

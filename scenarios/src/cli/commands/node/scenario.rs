@@ -35,7 +35,7 @@ impl NodeArguments {
     }
 
     /// As in Maelstrom, a single server is never partitioned.
-    fn faults(&self) -> Vec<&str> {
+    pub(super) fn faults(&self) -> Vec<&str> {
         let is_alone = self.nodes == 1 && self.services.is_empty();
         let kinds = self.chaos.iter().map(String::as_str);
         kinds.filter(|kind| !is_alone || *kind != "partition").collect()

@@ -1,0 +1,70 @@
+//! Types the command of a step, and checks the nodes that its arguments name.
+
+use serde_json::Value;
+use sim_engine::{Admin, Selector};
+
+use super::names::Names;
+use super::steps::{AdminFile, Found};
+use crate::document::{Complaint, typed};
+
+/// The selectors of one node that have several words. Commands split their text at spaces, so each
+/// is parsed as the word beside it.
+const PHRASES: [(&str, &str); 3] =
+    [("a follower", "a·follower"), ("the leader", "the·leader"), ("that node", "that·node")];
+
+/// Returns the command of a step. Its selectors stay in it until the step is executed.
+pub(super) fn command<A: Admin>(file: &AdminFile, names: &Names<'_>) -> Found<A> {
+    let mut command: A = match with_phrases(file) {
+        Some(command) => command,
+        None => typed(&file.value, &file.path)?,
+    };
+    let mut result = Ok(());
+    command.rename_nodes(&mut |name| {
+        // Captions write a bound name in braces.
+        if let Some(inner) = name.strip_prefix('{').and_then(|rest| rest.strip_suffix('}')) {
+            *name = inner.to_owned();
+        }
+        if result.is_ok() {
+            result = check_node(name, file, names);
+        }
+    });
+    result.map(|()| command)
+}
+
+/// The command of a text with such selectors; `None` unless all of them stand for nodes.
+fn with_phrases<A: Admin>(file: &AdminFile) -> Option<A> {
+    let mut text = file.value.as_str()?.to_owned();
+    let mut left = 0;
+    for (phrase, word) in PHRASES {
+        left += text.matches(phrase).count();
+        text = text.replace(phrase, word);
+    }
+    if left == 0 {
+        return None;
+    }
+    let mut command: A = typed(&Value::String(text), &file.path).ok()?;
+    command.rename_nodes(&mut |name| {
+        if let Some((phrase, _)) = PHRASES.iter().find(|(_, word)| word == name) {
+            (*phrase).clone_into(name);
+            left -= 1;
+        }
+    });
+    (left == 0).then_some(command)
+}
+
+/// Checks that a name or a selector can stand for one node.
+fn check_node(name: &str, file: &AdminFile, names: &Names<'_>) -> Found<()> {
+    if names.node_list.find(name).is_some() {
+        return Ok(());
+    }
+    let is_one = match names.selector(name, &file.bound, &file.path)? {
+        Selector::Node(_) | Selector::Leader | Selector::AFollower => true,
+        Selector::Named(name) => name != Selector::MINORITY && names.named(&name).len() <= 1,
+        Selector::Followers | Selector::Rest | Selector::AllNodes | Selector::Side(_) => false,
+    };
+    if is_one {
+        return Ok(());
+    }
+    let what = format!("`{name}` selects several nodes, and the command needs one");
+    Err(Complaint::new(&file.path, what).hint("`bind` names the first of them".to_owned()))
+}

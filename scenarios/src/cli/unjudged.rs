@@ -1,0 +1,162 @@
+//! What runs have left unjudged, why, and the values with which they would judge it.
+
+use partitura::file::{ActionFile, EXTERNAL};
+use partitura::run::{Prepared, prepare, run};
+use partitura::sweep::{Sweep, counted_as, guarded};
+use reports::sweep::{Gap, SweepSummary};
+use sim_engine::faults::CrashOf;
+use sim_engine::{ChaosKind, Fault, InvariantKind, Outcome, Recording, Stopped};
+
+use super::limit;
+use crate::scenario::{Randomized, Scenario};
+
+/// The number of seeds that are run again to find a reason or a value.
+pub(super) const SAMPLE: usize = 4;
+/// How often `chaos.within` is doubled at most.
+const DOUBLINGS_MAX: u32 = 10;
+
+/// Sentences for a sweep that is undecided. `limited` has seeds that reached the limit of events.
+pub(super) fn of_sweep(sweep: &Sweep<'_>, summary: &SweepSummary, limited: &[u64]) -> Vec<String> {
+    let is_repeatable = sweep.prepare().is_ok_and(|prepared| prepared.protocol != EXTERNAL);
+    if !summary.is_undecided() || !is_repeatable {
+        return Vec::new();
+    }
+    if !limited.is_empty() {
+        let mut runs = repeated(sweep, limited.iter().copied());
+        runs.retain(|(_, outcome)| outcome.stopped == Stopped::EventLimit);
+        return limit::advice_for_sweep(&runs).into_iter().collect();
+    }
+    let gaps = summary.gaps();
+    let suspended: Vec<&str> = gaps
+        .iter()
+        .filter_map(|gap| if let Gap::Suspended(name) = gap { Some(name.as_str()) } else { None })
+        .collect();
+    if suspended.is_empty() {
+        return Vec::new();
+    }
+    let seeds = summary.seeds.from..summary.seeds.from + summary.seeds.run;
+    let runs = repeated(sweep, seeds.take(SAMPLE));
+    let mut sentences = Vec::new();
+    let mut reasons = Vec::new();
+    for name in &suspended {
+        let first = runs.iter().find_map(|(_, it)| Some((it.seed, suspension(it, name)?)));
+        if let Some((seed, reason)) = first
+            && !reasons.contains(&reason)
+        {
+            sentences.push(format!("in seed {seed}, {reason}"));
+            reasons.push(reason);
+        }
+    }
+    // Random settings choose their own time limit.
+    if !sweep.randomizes {
+        sentences.extend(longer_recovery(&runs, &suspended));
+    }
+    sentences
+}
+
+/// Notes for a single run: the named kinds of random faults that it lacks, and for a file of the
+/// user a time limit with which the recovery is judged.
+pub(super) fn of_run(system: &Randomized, outcome: &Outcome) -> String {
+    let mut notes = String::new();
+    let absent = absent_faults(system, outcome);
+    if !absent.is_empty() {
+        let kinds = absent.join(", ");
+        notes = format!("note: random faults that took no effect in this seed: {kinds}\n");
+    }
+    let kinds = system.prepared.invariants.iter();
+    let liveness = kinds.filter(|info| info.kind == InvariantKind::Liveness).map(|info| info.name);
+    let (suspended, others): (Vec<&str>, Vec<&str>) =
+        liveness.partition(|name| suspension(outcome, name).is_some());
+    let mut results = outcome.invariants.iter();
+    let is_none_judged = results.all(|it| it.exercised == 0 || !others.contains(&it.name));
+    let is_own = partitura::check::is_path(system.scenario.argument());
+    if is_own && is_none_judged && !suspended.is_empty() && system.prepared.protocol != EXTERNAL {
+        let advice = longer_within(&system.scenario, &system.prepared, &[outcome.seed], &suspended);
+        notes.extend(advice.map(|advice| format!("note: {advice}\n")));
+    }
+    notes
+}
+
+/// The kinds in `chaos.kinds` that have changed nothing in a run.
+fn absent_faults<'s>(system: &'s Randomized, outcome: &Outcome) -> Vec<&'s str> {
+    let Some(chaos) = &system.scenario.file.chaos else { return Vec::new() };
+    let has_effect = |kind: &str| {
+        outcome.faults.iter().any(|fault| fault.kind == counted_as(kind) && fault.effective > 0)
+    };
+    // A run counts both kinds of crashes together, so only its schedule tells them apart.
+    let steps = system.prepared.drawn(outcome.seed).steps;
+    let has_crash = |of: CrashOf| {
+        let mut actions = steps.iter().map(|step| &step.action);
+        actions.any(|it| matches!(it, ActionFile::Fault(Fault::Crash(crash)) if crash.of == of))
+    };
+    let is_drawn = |kind: &str| {
+        if kind == ChaosKind::KillProcess.name() {
+            has_crash(CrashOf::Process)
+        } else if kind == ChaosKind::Crash.name() {
+            has_crash(CrashOf::Machine)
+        } else {
+            true
+        }
+    };
+    let kinds = chaos.kinds.iter().map(String::as_str);
+    kinds.filter(|kind| !(has_effect(kind) && is_drawn(kind))).collect()
+}
+
+/// Runs seeds of a sweep again.
+fn repeated(sweep: &Sweep<'_>, seeds: impl Iterator<Item = u64>) -> Vec<(Randomized, Outcome)> {
+    let repeat = |seed| {
+        let (scenario, prepared) = sweep.of_seed(seed)?;
+        let outcome = run(&prepared, seed, Recording::Nothing).outcome;
+        Ok((Randomized { scenario: scenario.into(), prepared, changes: Vec::new() }, outcome))
+    };
+    seeds.filter_map(|seed| guarded(|| repeat(seed)).ok()).collect()
+}
+
+fn suspension<'o>(outcome: &'o Outcome, invariant: &str) -> Option<&'o str> {
+    outcome.invariants.iter().find(|result| result.name == invariant)?.suspended.as_deref()
+}
+
+fn longer_recovery(runs: &[(Randomized, Outcome)], suspended: &[&str]) -> Option<String> {
+    let (system, _) = runs.first()?;
+    let seeds: Vec<u64> = runs.iter().map(|(_, outcome)| outcome.seed).collect();
+    longer_within(&system.scenario, &system.prepared, &seeds, suspended)
+}
+
+/// Doubles `chaos.within` until one of the seeds suspends none of these properties.
+fn longer_within(
+    scenario: &Scenario,
+    system: &Prepared,
+    seeds: &[u64],
+    suspended: &[&str],
+) -> Option<String> {
+    let chaos = scenario.file.chaos.as_ref()?;
+    let until = chaos.times(scenario.file.duration).until;
+    let mut within = chaos.within?;
+    for _ in 0..DOUBLINGS_MAX {
+        within = within.times(2);
+        let mut sets = vec![format!("chaos.within={}", within.exact())];
+        if until + within > scenario.file.duration {
+            sets.push(format!("duration={}", (until + within).exact()));
+            // Its default would grow with the duration.
+            if chaos.until.is_none() {
+                sets.push(format!("chaos.until={}", until.exact()));
+            }
+        }
+        let longer = scenario.clone().with_sets(&sets).ok()?;
+        let mutant = system.mutant.map(|mutant| mutant.0);
+        let prepared = prepare(&longer, &system.system, mutant).ok()?;
+        for seed in seeds {
+            let outcome = guarded(|| Ok(run(&prepared, *seed, Recording::Nothing).outcome)).ok()?;
+            if outcome.stopped == Stopped::EventLimit {
+                return None;
+            }
+            if suspended.iter().all(|name| suspension(&outcome, name).is_none()) {
+                return Some(format!(
+                    "`--set {}` gives the recovery enough time",
+                    sets.join(" --set ")
+                ));
+            }
+        }
+    }
+    None
+}

@@ -1,0 +1,68 @@
+//! Ctrl-C ends a search as a budget does.
+
+#![cfg(target_os = "linux")]
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use std::process::{Command, Stdio};
+
+use crate::folder::Folder;
+
+/// The bit of `SIGINT` in a set of signals.
+const INTERRUPT: u64 = 1 << 1;
+/// The clock ticks of CPU time after which a search has results: a quarter of a second.
+const TICKS_MIN: u64 = 25;
+
+fn handles_interrupt(process: u32) -> bool {
+    let status = std::fs::read_to_string(format!("/proc/{process}/status")).unwrap();
+    assert!(!status.contains("(zombie)"), "the search has ended by itself");
+    let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:")).unwrap();
+    u64::from_str_radix(caught.trim(), 16).unwrap() & INTERRUPT != 0
+}
+
+fn ticks(process: u32) -> u64 {
+    let fields = std::fs::read_to_string(format!("/proc/{process}/stat")).unwrap();
+    fields.split(' ').nth(13).unwrap().parse().unwrap()
+}
+
+/// Interrupts a command that would not end. Returns its exit code and its output.
+fn interrupted(folder: &Folder, words: &str) -> (Option<i32>, String) {
+    let mut command = folder.command(words);
+    let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let process = child.id();
+    let pause = || std::thread::park_timeout(std::time::Duration::from_millis(20));
+    while !handles_interrupt(process) {
+        pause();
+    }
+    let at_start = ticks(process);
+    while handles_interrupt(process) && ticks(process) < at_start + TICKS_MIN {
+        pause();
+    }
+    let signal = format!("kill -s INT {process}");
+    assert!(Command::new("sh").args(["-c", &signal]).status().unwrap().success());
+    let output = child.wait_with_output().unwrap();
+    (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+}
+
+#[test]
+fn a_sweep_saves_the_failure_that_it_has_found() {
+    let folder = Folder::new("interrupt");
+    let words = "sweep raft-chaos --mutant no-log-check --seeds 0..100000000 --jobs 1 --out out";
+    let (code, text) = interrupted(&folder, words);
+    assert!(code == Some(1) && text.contains("first in seed 0"), "{text}");
+    assert!(folder.names("out/failures").iter().any(|name| name.starts_with("raft-chaos-raft-0-")));
+    assert!(folder.names("out").iter().all(|name| !name.starts_with('.')));
+}
+
+#[test]
+fn a_search_without_a_failure_is_undecided() {
+    let folder = Folder::new("interrupt-undecided");
+    folder.file("commit.json", include_str!("../../examples/explore/commit.json"));
+    for words in [
+        "test raft-elect --seeds 0..100000000 --allow-unfinished",
+        "explore commit.json --faults 6 --budget 10m",
+        "mutants --protocol raft --seeds 0..100000000",
+    ] {
+        let (code, text) = interrupted(&folder, &format!("{words} --jobs 1"));
+        assert!(code == Some(3) && text.contains("interrupted"), "{words}: {code:?}: {text}");
+    }
+}
