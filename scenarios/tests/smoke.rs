@@ -34,7 +34,7 @@ const COMMANDS: &[(&str, i32, &str)] = &[
     ("why failure.json --runs 1", 0, "why.svg"),
     ("mutants txn2-deadlock --seeds 1", 1, "caught"),
     ("audit sentinel.conf --seeds 1 --no-files", 1, "Sentinel"),
-    ("check-history stale-read.edn --model register", 1, "not linearizable"),
+    ("check-history stale-read.edn --model register", 1, "illegal"),
     ("conform recording.json --seeds 2", 0, "etcd"),
     ("verify raft-elect --seeds 1", 0, "1 seed"),
     ("bench raft-elect --seconds 1", 0, "raft-elect"),

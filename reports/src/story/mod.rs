@@ -24,6 +24,7 @@ mod preferred;
 pub(crate) mod recovery;
 pub(crate) mod returns;
 mod scene;
+pub(crate) mod script;
 mod sentence;
 mod shorten;
 mod sides;
@@ -263,6 +264,10 @@ fn merge_violations(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
     let (violations, mut others): (Vec<Draft>, Vec<Draft>) =
         drafts.drain(..).partition(|draft| draft.kind == Kind::Violation);
     for violation in violations {
+        // One wrong reply can violate two invariants. The footer names both.
+        if others.iter().any(|draft| draft.is_merged && draft.event == violation.event) {
+            continue;
+        }
         let same = others.iter_mut().find(|draft| {
             let is_free = draft.sign.is_none() && !draft.is_merged;
             let is_same_node = draft.node == violation.node
@@ -273,10 +278,7 @@ fn merge_violations(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
                 && violation.is_shortly_before(draft)
         });
         let Some(caption) = same else {
-            // One wrong reply can violate two invariants. The footer names both.
-            let is_told =
-                others.iter().any(|draft| draft.is_merged && draft.event == violation.event);
-            others.extend((!is_told).then_some(violation));
+            others.push(violation);
             continue;
         };
         // The caption replaces the message, so only the rule is needed.

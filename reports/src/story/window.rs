@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use sim_engine::{Duration, EventKind, Instant, RoleClass};
 
 use super::scene::Scene;
-use super::{episode, facts, recovery};
+use super::{episode, facts, recovery, script};
 use crate::report::violations;
 use crate::sort::Sort;
 
@@ -33,8 +33,21 @@ impl Window {
                 Self { from: from.min(lesson.from), to: to.max(lesson.to) }
             }
             Some(lesson) => lesson,
-            None => scene.detailed_part(Self::of_events(scene)),
+            None => scene.detailed_part(Self::of_events(scene).with_script(scene)),
         }
+    }
+
+    /// Begins shortly before the first step of the file, and reaches its last one.
+    fn with_script(self, scene: &Scene<'_>) -> Self {
+        let Some((first, last)) = script::span(scene) else { return self };
+        let to = self.to.max(scene.trace.end.min(last + Duration::millis(30)));
+        // A fault has a prelude of its own, and a violation needs its causes.
+        let has_prelude = scene.first_fault() == Some(first) || scene.violation.is_some();
+        if scene.trace.forgotten > 0 || (has_prelude && self.from <= first) {
+            return Self { to, ..self };
+        }
+        let margin = Duration::nanos(to.since(first).as_nanos() / 30);
+        Self { from: before(first, margin), to }
     }
 
     /// From the first fault, caption or decisive event to the last caption or decisive event.

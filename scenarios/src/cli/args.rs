@@ -197,7 +197,7 @@ pub(crate) struct ListArguments {
     /// List only scenarios of this protocol or family
     #[arg(long, value_name = "PROTOCOL")]
     pub(super) family: Option<String>,
-    /// List all scenarios and variants [default: unless the output is a terminal]
+    /// List everything, also the variants that are only test cases; JSON always does
     #[arg(long)]
     pub(super) all: bool,
     #[command(flatten)]

@@ -19,6 +19,8 @@ pub(crate) struct Indexed {
     pub(super) name: String,
     pub(super) family: String,
     pub(super) purpose: Purpose,
+    /// True for a variant without a figure of its own. It checks something, and teaches nothing.
+    pub(super) is_test_case: bool,
     pub(super) systems: Vec<String>,
     /// The protocols of the systems. The first one names the group in lists.
     pub(super) protocols: Vec<String>,
@@ -64,6 +66,7 @@ fn indexed(scenario: &Scenario, purpose: Purpose) -> Indexed {
         name: scenario.label(),
         family: scenario.family().to_owned(),
         purpose,
+        is_test_case: variant.is_some() && !file.has_figure(),
         systems: scenario.systems().into_iter().map(str::to_owned).collect(),
         protocols,
         title: scenario.title().to_owned(),

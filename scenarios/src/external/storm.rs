@@ -59,7 +59,7 @@ impl Cascades {
         }
         Err(format!(
             "takes part in a storm of `{kind}` messages: one request or timer has caused {size} \
-             messages that were passed on {} times; a server must not pass on what it has seen",
+             messages that were passed on {} times",
             lineage.generation - 1
         ))
     }

@@ -115,7 +115,7 @@ fn a_file_that_looks_like_input_but_cannot_be_read_is_an_error_at_any_depth() {
 #[test]
 fn a_folder_is_no_word_of_the_catalog() {
     let folder = Folder::new("accounts-folder");
-    let catalog = "took 1 scenario from the catalog, since `raft-steady` is no file or folder";
+    let catalog = "took 2 scenarios from the catalog, since `raft-steady` is no file or folder";
     assert_result(&folder, "test raft-steady --seeds 1", 0, catalog);
     folder.file("tests/notes.txt", "nothing");
     assert_result(&folder, "test tests", 2, "the folder `tests` has no scenario file");

@@ -73,6 +73,6 @@ fn each_protocol_refuses_an_unknown_node() {
         let sets = ["--set", "figure=null", "--set", &format!("steps=[{step}]")];
         let output = folder.command(&format!("{scenario} --no-files")).args(sets).output().unwrap();
         let notes = String::from_utf8_lossy(&output.stderr);
-        assert!(notes.contains("bound name `nowhere`"), "{scenario} {command}: {notes}");
+        assert!(notes.contains("bound name is called `nowhere`"), "{scenario} {command}: {notes}");
     }
 }

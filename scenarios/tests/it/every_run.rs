@@ -11,7 +11,9 @@ use reports::figure::{Figure, Options, render};
 use scenarios::{Prepared, Scenario, prepare};
 
 use crate::selection::{only, scenarios};
-use crate::{catalog, figures, lang, lesson_results, lessons, meanings, measurements};
+use crate::{
+    catalog, course_figures, figures, lang, lesson_results, lessons, meanings, measurements,
+};
 
 /// A system of a scenario at its own seed, as the program shows it.
 pub(crate) struct Drawn {
@@ -24,12 +26,13 @@ pub(crate) struct Drawn {
 /// A function with assertions about a run.
 type Check = fn(&Drawn);
 
-const CHECKS: [(&str, Check); 8] = [
+const CHECKS: [(&str, Check); 9] = [
     ("recording", catalog::check_recording),
     ("numbers", measurements::check_numbers),
     ("figure", figures::check_figure),
     ("presets", figures::check_presets),
     ("decisive events", lessons::check_decisive_events),
+    ("course", course_figures::check_lesson),
     ("result", lesson_results::check_result),
     ("rewording", meanings::check_rewording),
     ("Chinese", lang::check_chinese),

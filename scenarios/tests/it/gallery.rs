@@ -15,7 +15,7 @@ use crate::selection::systems;
 
 const FIGURES: [&str; 5] = [
     "split-brain",
-    "raft-figure8-indirect-commit@without-the-rule",
+    "raft-figure8-indirect-commit --mutant commit-old-term",
     "raft-prevote-rejoin",
     "quorum-new-old-inversion --preset poster",
     "zab-minority-proposal --preset poster",
@@ -31,7 +31,9 @@ fn draw(name: &str) -> String {
         .args(["--no-files", "--export", "svg=-"])
         .output()
         .unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    // A mutant violates an invariant.
+    let code = i32::from(name.contains("--mutant"));
+    assert_eq!(output.status.code(), Some(code), "{}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap()
 }
 
@@ -58,7 +60,7 @@ fn draw_comparison(name: &str, size: Size) -> String {
 
 fn file(name: &str) -> PathBuf {
     let gallery = Path::new(env!("CARGO_MANIFEST_DIR")).join("../reports/gallery");
-    gallery.join(format!("{}.svg", name.replace(" --preset ", "-").replace('@', "-")))
+    gallery.join(format!("{}.svg", name.replace(" --preset ", "-").replace(" --mutant ", "-")))
 }
 
 #[test]

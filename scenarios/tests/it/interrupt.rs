@@ -56,10 +56,10 @@ fn a_sweep_saves_the_failure_that_it_has_found() {
 #[test]
 fn a_search_without_a_failure_is_undecided() {
     let folder = Folder::new("interrupt-undecided");
-    folder.file("commit.json", include_str!("../../examples/explore/commit.json"));
+    folder.file("election.json", include_str!("../../examples/explore/election.json"));
     for words in [
         "test raft-elect --seeds 0..100000000 --allow-unfinished",
-        "explore commit.json --faults 6 --budget 10m",
+        "explore election.json --faults 6 --budget 10m",
         "mutants --protocol raft --seeds 0..100000000",
     ] {
         let (code, text) = interrupted(&folder, &format!("{words} --jobs 1"));

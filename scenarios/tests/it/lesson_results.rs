@@ -105,10 +105,10 @@ fn a_wrong_placeholder_of_a_result_is_refused() {
 #[test]
 fn the_figure_of_the_readme_has_its_lesson_beside_the_marks() {
     let svg = svg_of("split-brain");
-    for text in ["2 of 5: not committed", "3 of 5: committed", "NETWORK PARTITION"] {
+    for text in ["2 of 5: not committed", "3 of 5: committed", "NETWORK PARTITION", "no-op"] {
         assert!(svg.contains(&format!(">{text}<")), "{text}");
     }
-    for text in ["Logs before", ">no-op<", "Selected messages", "Shown:", "time compressed"] {
+    for text in ["Logs before", "Selected messages", "Shown:", "time compressed"] {
         assert!(!svg.contains(text), "{text}");
     }
 }

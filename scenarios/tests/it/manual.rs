@@ -46,6 +46,10 @@ pub(crate) fn chapters() -> Vec<Page> {
 }
 
 impl Page {
+    pub(crate) fn text(&self) -> &str {
+        &self.text
+    }
+
     /// Its lines, each with the language of its code block; `None` outside of one.
     fn lines(&self) -> impl Iterator<Item = (Option<&str>, &str)> {
         let mut block = None;

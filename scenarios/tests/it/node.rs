@@ -350,13 +350,12 @@ fn a_report_has_only_what_belongs_to_its_workload() {
 
 #[test]
 fn a_storm_ends_the_run_and_is_named() {
-    let words = format!("{SHORT} --no-files --bin faulty.py -w g-counter --rate 10 -- storm");
-    expect(&faulty(), &words, 1, "a storm of `add` messages");
+    expect_of_faulty("storm -w g-counter --rate 10 => 1 a storm of `add` messages");
 }
 
 #[test]
 fn the_stderr_of_a_process_that_lives_but_does_not_answer_is_quoted() {
-    let words = "node --duration 100ms --convergence 100ms --no-files --bin faulty.py \
-                 -w unique-ids --clock simulated --nodes 1 -- half-dead";
-    expect(&faulty(), words, 1, "the stderr of n0 has `KeyError: 'no such field'`");
+    let flags = "-w unique-ids --clock simulated --nodes 1 --duration 500ms";
+    let quote = "the stderr of n0 has `KeyError: 'no such field'`";
+    expect_of_faulty(&format!("half-dead {flags} => 1 {quote}"));
 }

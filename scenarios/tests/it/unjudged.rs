@@ -51,10 +51,11 @@ fn a_sweep_that_judges_nothing_is_undecided() {
 #[test]
 fn a_named_kind_of_fault_that_does_not_occur_is_named() {
     let mut scenario = orders();
-    scenario["chaos"]["down_max"] = json!(0);
+    // The first fault would come after the last one must have ended.
+    scenario["chaos"]["every"] = json!("950ms");
     let folder = folder_with(&scenario);
     assert_result(&folder, "test orders.json", 0, "the fault `crash` took effect in no seed");
-    assert_result(&folder, "orders.json", 0, "took no effect in this seed:");
+    assert_result(&folder, "orders.json", 0, "took no effect in this seed: partition, crash");
     let (_, out, _) = folder_with(&orders()).texts("test orders.json --no-files");
     assert!(!out.contains("took effect in no seed"), "{out}");
 }

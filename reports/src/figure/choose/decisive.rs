@@ -7,7 +7,7 @@ use sim_engine::{Action, DropCause, EventId, EventKind, Instant, NodeId, TraceEv
 use super::fold::Chosen;
 use super::pick::is_open;
 use super::rounds::moments_of;
-use crate::story::{Op, Scene, Story, Window, words};
+use crate::story::{Op, Scene, Story, Window, script, words};
 
 /// The indices of the decisive messages.
 pub(super) fn messages(scene: &Scene<'_>) -> Vec<usize> {
@@ -34,7 +34,8 @@ fn intercepted(scene: &Scene<'_>) -> Vec<usize> {
     (0..scene.messages.len()).filter(is_shown).collect()
 }
 
-/// The indices of the operations whose end is decisive, or one of whose messages is.
+/// The indices of the operations whose end is decisive, or one of whose messages is. Without a
+/// lesson, those of the steps are.
 pub(super) fn ops(scene: &Scene<'_>, messages: &[usize]) -> Vec<usize> {
     let is_decisive = |index: &usize| {
         let op = &scene.ops[*index];
@@ -44,7 +45,8 @@ pub(super) fn ops(scene: &Scene<'_>, messages: &[usize]) -> Vec<usize> {
         };
         op.end.is_some_and(|(_, end, _)| scene.lesson.has(end)) || messages.iter().any(is_own)
     };
-    (0..scene.ops.len()).filter(is_decisive).collect()
+    let scripted = script::ops(scene);
+    (0..scene.ops.len()).filter(|index| is_decisive(index) || scripted.contains(index)).collect()
 }
 
 /// True if an operation that is not decisive may have a box: its client has a lane, and its end is
@@ -63,8 +65,11 @@ pub(crate) fn involves(scene: &Scene<'_>, node: NodeId) -> bool {
     })
 }
 
-/// The indices of the decisive timers.
+/// The indices of the decisive timers. Without a lesson, those that steps fire.
 pub(super) fn timers(scene: &Scene<'_>) -> Vec<usize> {
+    if !scene.lesson.is_declared() {
+        return script::timers(scene);
+    }
     (0..scene.fired.len()).filter(|i| scene.lesson.has(scene.fired[*i].event)).collect()
 }
 

@@ -8,7 +8,7 @@ use super::lane_order::{are_apart, client_order, node_order};
 use crate::figure::choose::{Chosen, Panel, decisive};
 use crate::preset::Detail;
 use crate::sort::{IntoSet, Sort};
-use crate::story::{Condition, Scene, Story, sides, words};
+use crate::story::{Condition, Scene, StateSpan, Story, sides, words};
 use crate::svg::{Font, Px};
 
 /// Additional room between lanes on different sides of a partition.
@@ -141,6 +141,13 @@ fn select(
     } else if nodes.len() > most {
         keep_most_active(scene, story, chosen, &mut nodes, most);
     }
+    if chosen.panel == Panel::Single
+        && chosen.detail == Detail::Lesson
+        && !scene.lesson.is_declared()
+        && nodes.iter().any(|node| !is_idle(scene, story, chosen, *node))
+    {
+        nodes.retain(|node| chosen.order.contains(node) || !is_idle(scene, story, chosen, *node));
+    }
     if nodes.iter().all(|node| chosen.order.contains(node)) {
         nodes.order_by(|node| chosen.order.iter().position(|other| other == node));
     }
@@ -199,6 +206,32 @@ fn takes_part(scene: &Scene<'_>, story: &Story, chosen: &Chosen, node: NodeId) -
     messages.any(|message| message.from == node || message.to == node)
         || story.steps.iter().any(|step| step.node == Some(node) && chosen.shows(step.at))
         || scene.states.iter().any(|state| state.node == node && chosen.shows(state.from))
+}
+
+/// True if nothing would be drawn on the lane of a node but its first, plain state.
+fn is_idle(scene: &Scene<'_>, story: &Story, chosen: &Chosen, node: NodeId) -> bool {
+    let mut messages = chosen.messages.iter().map(|i| &scene.messages[*i]);
+    let mut states = scene.states.iter().filter(|state| state.node == node);
+    let is_notable = |state: &StateSpan| {
+        let is_shown = chosen.shows_span(state.from, Some(state.to));
+        is_shown && (state.from > chosen.from || state.standing.leads)
+    };
+    let mut downs = scene.downs.iter().filter(|down| down.node == node);
+    let mut faults = scene.conditions.iter().filter(|it| chosen.shows_span(it.from, it.to));
+    // The band of a fault of the network needs the lanes on both of its sides.
+    let is_hit = |fault: &Condition<'_>| match fault.view {
+        FaultView::Node { node: own, .. } => *own == node,
+        view => sides(scene, view).is_some(),
+    };
+    !messages.any(|message| message.from == node || message.to == node)
+        && story
+            .steps
+            .iter()
+            .all(|step| step.node != Some(node) && step.subject(scene) != Some(node))
+        && chosen.timers.iter().all(|i| scene.fired[*i].node != node)
+        && !states.any(is_notable)
+        && !downs.any(|down| chosen.shows_span(down.from, down.to))
+        && !faults.any(is_hit)
 }
 
 /// True for a replica of another shard in the figure of a failure detection.

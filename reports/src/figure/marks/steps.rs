@@ -102,9 +102,8 @@ fn note(frame: &Frame<'_>, step: &StoryStep) -> Option<Tag> {
 
 /// The best height of a number, and a lower one.
 fn heights(frame: &Frame<'_>, step: &StoryStep) -> (Px, Px) {
-    // A label of the lesson is about the node of its event.
-    let has_label = frame.scene.lesson.label_of(step.event).is_some();
-    let subject = step.subject(frame.scene).filter(|_| !has_label);
+    // A lesson has chosen its events, so each number stands at the node of its event.
+    let subject = if frame.scene.lesson.is_declared() { None } else { step.subject(frame.scene) };
     let mut nodes = [subject, step.node].into_iter().flatten();
     let Some((node, y)) = nodes.find_map(|node| Some((node, frame.lanes.y(node)?))) else {
         let y = network_height(frame, step);

@@ -4,13 +4,15 @@ mod faults;
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Duration, EventId, EventKind, Instant, Meaning, NodeId, TraceEvent};
+use sim_engine::{
+    Caption, Detail, Duration, EventId, EventKind, Instant, Meaning, NodeId, TraceEvent,
+};
 
 use super::groups::Shared;
 use super::scene::Scene;
 use super::sentence::Sentence;
 use super::sign::Sign;
-use super::{cycles, losses, outcomes, recovery, wipes, words};
+use super::{cycles, losses, outcomes, recovery, script, wipes, words};
 use crate::report::Report;
 use crate::sort::Sort;
 
@@ -33,6 +35,7 @@ pub(super) enum Kind {
     DiskFailure,
     Wipe,
     Operation,
+    Command,
     Violation,
 }
 
@@ -140,6 +143,9 @@ pub(super) fn all(report: &Report, scene: &Scene<'_>, valid_until: Instant) -> V
         let template = "{node} has caught up: it has the entries that it missed.";
         let sentence = Sentence::of_node(template, node, &scene.trace.node_list);
         drafts.push(event, sentence, 76, (Kind::CaughtUp, 20));
+    }
+    for step in script::commands(scene) {
+        drafts.add_command(step);
     }
     if scene.lesson.is_declared() {
         drafts.keep_lesson();
@@ -322,6 +328,29 @@ impl<'a> Drafts<'_, 'a> {
         } else {
             // A caption that names no node belongs to the node of the previous one.
             draft.node = node.or(previous);
+        }
+    }
+
+    /// A command causes no event of its own, so its caption stands at the node that gets it.
+    fn add_command(&mut self, step: &TraceEvent) {
+        const COMMAND: i32 = 95;
+        for meaning in self.scene.trace.meanings(step) {
+            let Meaning::Commands { nodes, command } = meaning else { continue };
+            // A client tells its command together with the reply.
+            let Some(node) = nodes.iter().copied().find(|node| !self.scene.is_client(*node)) else {
+                continue;
+            };
+            let values = vec![
+                ("command", Detail::Text(command.clone())),
+                ("nodes", Detail::Nodes(nodes.clone())),
+            ];
+            let caption =
+                Caption { template: "An administrator sends `{command}` to {nodes}.", values };
+            let sentence = Sentence::of_caption(&caption, node, &self.scene.trace.node_list);
+            self.push(step, sentence, COMMAND, (Kind::Command, 2));
+            if let Some(draft) = self.list.last_mut() {
+                draft.node = Some(node);
+            }
         }
     }
 

@@ -52,6 +52,12 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
     let translations = arguments.language.load()?;
     crate::cli::account::check_no_folder(&arguments.words)?;
     let mut matching = index::matching(&arguments.words, arguments.family.as_deref())?;
+    matching.retain(|found| !found.is_test_case || arguments.words.contains(&found.name));
+    if matching.is_empty() {
+        let what = "only test cases match, and the gallery draws lessons";
+        let hint = "`partitura list --all` has their names; a name selects any".to_owned();
+        return Err(Problem::new(what).hint(hint));
+    }
     matching.sort_by_key(|found| found.purpose);
     // A figure with its player costs about as much as twenty runs.
     advice::before_runs(u64::try_from(20 * matching.len()).unwrap_or(u64::MAX));

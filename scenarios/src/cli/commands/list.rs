@@ -24,6 +24,7 @@ struct Line {
     systems: Vec<String>,
     title: String,
     lesson: String,
+    is_test_case: bool,
 }
 
 #[derive(Serialize)]
@@ -43,10 +44,14 @@ pub(crate) fn answer(arguments: &ListArguments) -> Result<Answer, Problem> {
     };
     let out = match arguments.format {
         Format::Text if is_overview(arguments) => overview(&found),
-        Format::Text if is_search => {
-            hits(&found, !arguments.all && std::io::stdout().is_terminal())
+        Format::Text => {
+            let name = arguments.words.join(" ");
+            let is_hidden = |one: &Indexed| one.is_test_case && !arguments.all && one.name != name;
+            let (hidden, shown): (Vec<_>, Vec<_>) = found.into_iter().partition(is_hidden);
+            let is_short = !arguments.all && std::io::stdout().is_terminal();
+            let out = if is_search { hits(&shown, is_short) } else { text_of(&shown) };
+            return Ok(Answer { out, notes: note_on_hidden(hidden.len()), ..Answer::default() });
         }
-        Format::Text => text_of(&found),
         Format::Json => {
             let scenarios = found.into_iter().map(line).collect();
             output::pretty(&List { format: "partitura-list/1", scenarios })
@@ -55,7 +60,15 @@ pub(crate) fn answer(arguments: &ListArguments) -> Result<Answer, Problem> {
     Ok(Answer { out, ..Answer::default() })
 }
 
-/// A person who asks for nothing special gets two screens, a program gets everything.
+fn note_on_hidden(test_cases: usize) -> String {
+    if test_cases == 0 {
+        return String::new();
+    }
+    let sentence = format!("`--all` adds the variants that are only test cases: {test_cases}");
+    format!("{}\n", label(&sentence))
+}
+
+/// A person who asks for nothing special gets two screens.
 fn is_overview(arguments: &ListArguments) -> bool {
     let is_narrowed = !arguments.words.is_empty() || arguments.family.is_some();
     !arguments.all && !is_narrowed && std::io::stdout().is_terminal()
@@ -100,8 +113,8 @@ fn shortened(mut line: String, most: usize) -> String {
 }
 
 fn line(one: Indexed) -> Line {
-    let Indexed { name, family, systems, protocols, title, lesson, .. } = one;
-    Line { name, family, protocols, systems, title, lesson }
+    let Indexed { name, family, systems, protocols, title, lesson, is_test_case, .. } = one;
+    Line { name, family, protocols, systems, title, lesson, is_test_case }
 }
 
 /// The result of a search. A terminal gets one screen, so that the best lesson stays visible.
