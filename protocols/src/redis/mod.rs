@@ -271,11 +271,12 @@ impl Protocol for RedisReplication {
     fn recovery_time(
         config: &RedisConfig,
         node_list: &NodeList<RedisRole>,
-        _: &Link,
-        _: DiskSpec,
+        link: &Link,
+        disk: DiskSpec,
     ) -> Result<Duration, &'static str> {
         let extremes = Extremes::at_start(config, node_list);
-        extremes.flapping().map_or(Ok(invariants::time_to_catch_up(&extremes.longest)), Err)
+        let need = invariants::time_to_catch_up(&extremes.longest, node_list, link, disk);
+        extremes.flapping().map_or(Ok(need), Err)
     }
 
     fn subtitle(config: &RedisConfig) -> Vec<String> {

@@ -62,6 +62,11 @@ impl Extremes {
             let own = system.of_node(&node_spec.role, memory(id));
             combine(&mut extremes.longest, own, Duration::max);
             combine(&mut extremes.shortest, own, Duration::min);
+            // Snapshots take longest with a delay, and at the lowest rates.
+            let longest = &mut extremes.longest;
+            longest.repl_diskless_sync |= own.repl_diskless_sync;
+            longest.rdb_save_rate = longest.rdb_save_rate.min(own.rdb_save_rate);
+            longest.rdb_load_rate = longest.rdb_load_rate.min(own.rdb_load_rate);
         }
         extremes
     }
@@ -79,11 +84,13 @@ fn combine(all: &mut RedisConfig, mut own: RedisConfig, pick: fn(Duration, Durat
     }
 }
 
-const fn times(config: &mut RedisConfig) -> [&mut Duration; 6] {
+const fn times(config: &mut RedisConfig) -> [&mut Duration; 8] {
     [
         &mut config.repl_timeout,
         &mut config.repl_ping_replica_period,
         &mut config.repl_diskless_sync_delay,
+        &mut config.fork,
+        &mut config.rdb_key_save_delay,
         &mut config.sentinel.down_after,
         &mut config.sentinel.failover_timeout,
         &mut config.cluster.node_timeout,

@@ -11,7 +11,7 @@ use sim_engine::{
 
 use super::decisions::decision;
 use super::final_log;
-use super::suspicions::Suspicions;
+use super::suspicions::{Suspicions, UNBOUND_VOTE};
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::Config;
 use crate::atomic_commit::state::{Decision, Txn};
@@ -89,7 +89,8 @@ impl LinearizableTransactions {
     }
 
     /// Removes the results for the keys of each transaction that a known limit has let nodes decide
-    /// both ways, from the begin of that transaction. Returns the first of these limits.
+    /// both ways, and for those at which a commit is lost with a yes, from the begin of that
+    /// transaction. Returns the first of these limits.
     fn remove_splits(
         &self,
         history: &mut History,
@@ -101,13 +102,19 @@ impl LinearizableTransactions {
         let mut damaged = BTreeMap::new();
         for record in &history.operations {
             let txn = Txn::of(record.op);
-            let Some(limit) = self.suspicions.limit(txn, end.config()) else { continue };
-            if (commits.contains_key(&txn) || is_logged(txn, Decision::Commit, end))
-                && (aborts.contains_key(&txn) || is_logged(txn, Decision::Abort, end))
-            {
+            if !commits.contains_key(&txn) && !is_logged(txn, Decision::Commit, end) {
+                continue;
+            }
+            let is_aborted = aborts.contains_key(&txn) || is_logged(txn, Decision::Abort, end);
+            let (limit, split) = if is_aborted {
+                let Some(limit) = self.suspicions.limit(txn, end.config()) else { continue };
+                (limit, keys(record.operation).collect::<Vec<_>>())
+            } else {
+                (UNBOUND_VOTE, self.suspicions.forgotten_keys(txn, end))
+            };
+            for key in split {
                 first.get_or_insert(limit);
-                keys(record.operation)
-                    .for_each(|key| _ = damaged.entry(key).or_insert(record.invoked));
+                damaged.entry(key).or_insert(record.invoked);
             }
         }
         for record in &mut history.operations {

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use sim_engine::{
-    Delivery, End, EventId, Invariant, Look, Meaning, Moment, NodeId, Reads, Violation,
+    Delivery, End, EventId, Invariant, Key, Look, Meaning, Moment, NodeId, Reads, Violation,
 };
 
 use super::decisions::{decision, stated};
@@ -21,7 +21,8 @@ use crate::vec_map::VecMap;
 const SUSPICION: &str = "a missing reply is taken for the crash of a node that is up (Skeen 1981)";
 const OWN_TIMEOUT: &str =
     "each participant decides by its own timeout, without Skeen's termination protocol";
-const UNBOUND_VOTE: &str = "a yes without locks and without a record does not bind the participant";
+pub(super) const UNBOUND_VOTE: &str =
+    "a yes without locks and without a record does not bind the participant";
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Suspicions {
@@ -84,12 +85,36 @@ impl Suspicions {
     /// Returns the known limit that lets nodes decide this transaction differently.
     pub(super) fn limit(&self, txn: Txn, config: &Config) -> Option<&'static str> {
         let case = self.cases.get(usize::try_from(txn.0).ok()?)?;
-        let has_all_votes = case.plan.as_ref()?.branches.len() == case.voters.len();
-        let has_forgotten = case.voters.iter().any(|(voter, vote)| {
-            !case.prepared.contains(voter) && !is_up_since(*voter, *vote, &self.started)
-        });
-        let is_unbound = config.locks_at_pre_commit() && has_all_votes && has_forgotten;
+        let mut participants = case.plan.as_ref()?.participants();
+        let is_unbound = participants.any(|node| self.has_lost_vote(case, node, config));
         case.limit.or((is_unbound && case.has_commit).then_some(UNBOUND_VOTE))
+    }
+
+    /// Returns `true` if all have voted yes, and this participant has crashed before it was bound.
+    fn has_lost_vote(&self, case: &Case, node: NodeId, config: &Config) -> bool {
+        let Some(plan) = &case.plan else { return false };
+        let Some(vote) = case.voters.get(&node) else { return false };
+        let has_all_votes = plan.branches.len() == case.voters.len();
+        let has_crashed = !is_up_since(node, *vote, &self.started);
+        let is_unbound = config.locks_at_pre_commit() && !case.prepared.contains(&node);
+        has_all_votes && has_crashed && is_unbound
+    }
+
+    /// The keys of the participants that have lost their yes, and have no record of the transaction
+    /// at the end. They abort it when its commit reaches them.
+    pub(super) fn forgotten_keys(&self, txn: Txn, end: &End<'_, CommitNode>) -> Vec<Key> {
+        let mut keys = Vec::new();
+        let index = usize::try_from(txn.0).unwrap_or(usize::MAX);
+        let Some(case) = self.cases.get(index) else { return keys };
+        let Some(plan) = &case.plan else { return keys };
+        for branch in plan.branches.iter().filter(|branch| !branch.only_reads()) {
+            let log = final_log(end, branch.participant);
+            let has_record = log.decision(txn).is_some() || log.doubts.contains(txn);
+            if !has_record && self.has_lost_vote(case, branch.participant, end.config()) {
+                keys.extend(branch.actions.iter().map(|(key, _)| *key));
+            }
+        }
+        keys
     }
 
     pub(super) fn note_delivery(&mut self, delivery: &Delivery<'_, CommitNode>) {

@@ -1,17 +1,62 @@
 //! Replicas receive the stream of their masters again after a recovery.
 
-use sim_engine::{Duration, NodeId, Recovery, Violation};
+use sim_engine::{DiskSpec, Duration, Link, NodeId, NodeList, Recovery, Violation};
 
 use super::server;
 use crate::kit::{RecoveryInvariant, connection_fault, node_fault};
-use crate::redis::config::{AppendFsync, RedisConfig};
+use crate::redis::config::{AppendFsync, RedisConfig, transfer_time};
 use crate::redis::own_config::Extremes;
-use crate::redis::roles::servers;
+use crate::redis::roles::{RedisRole, servers};
 use crate::redis::{MasterLink, RedisNode};
 
 /// The time for connection attempts, beside the timeouts of both sides. The kernel repeats an
 /// attempt five times after 1 s, then after 2 and 4 s.
 const ATTEMPTS: Duration = Duration::secs(8);
+
+/// The period of `replicationCron`, and the unit of its timeouts.
+pub(in crate::redis) const CRON: Duration = Duration::secs(1);
+
+/// The time for a small snapshot: a master checks every 100 ms whether its file is complete.
+pub(in crate::redis) const SNAPSHOT_MIN: Duration = Duration::millis(250);
+
+/// The times that replicas need without faults.
+#[derive(Clone, Copy, Debug)]
+struct Times {
+    /// Until each replica has replaced a silent link.
+    reconnection: Duration,
+    /// From the time at which a server can serve a replica until that receives the stream.
+    synchronization: Duration,
+}
+
+impl Times {
+    fn new(config: &RedisConfig, link: &Link, disk: DiskSpec, snapshot: Duration) -> Self {
+        // A side notices a silent link after `repl_timeout`, in the worst case one after the other.
+        let reconnection = config.repl_timeout.times(2) + ATTEMPTS;
+        // A refusal, the connection, three requests and the snapshot: five round trips.
+        let messages = link.delay.longest().times(10);
+        let delay = if config.repl_diskless_sync {
+            config.repl_diskless_sync_delay
+        } else {
+            Duration::ZERO
+        };
+        // Both sides can sync the snapshot, after a write for another purpose.
+        let transfer = snapshot.max(SNAPSHOT_MIN) + disk.sync.longest().times(4);
+        // Only the periodic work repeats a refused attempt, and ends the delay.
+        let synchronization = CRON + messages + delay + CRON + transfer;
+        Self { reconnection, synchronization }
+    }
+
+    fn of(recovery: &Recovery<'_, RedisNode>) -> Self {
+        let config = Extremes::after(recovery).longest;
+        Self::new(&config, recovery.usual_link(), recovery.usual_disk(), snapshot_time(recovery))
+    }
+
+    /// A replica without a stream refuses its own replicas (`syncCommand`), so the levels of a
+    /// chain synchronize one after the other.
+    fn at_level(self, level: u64) -> Duration {
+        self.reconnection + self.synchronization.times(level)
+    }
+}
 
 /// After a recovery, the link of each replica to its master is up.
 #[derive(Clone, Debug, Default)]
@@ -26,7 +71,8 @@ impl RecoveryInvariant<RedisNode> for ReplicasCatchUp {
             return Some(why.to_owned());
         }
         let time = recovery.window.length();
-        let need = time_to_catch_up(&extremes.longest);
+        let levels = recovery.node_list().ids().filter_map(|node| level_of(recovery, node));
+        let need = Times::of(recovery).at_level(levels.max().unwrap_or(0));
         if time < need {
             return Some(format!("a replica may need {need}, but the time limit is {time}"));
         }
@@ -38,15 +84,14 @@ impl RecoveryInvariant<RedisNode> for ReplicasCatchUp {
 
     fn check(&self, recovery: &Recovery<'_, RedisNode>) -> Result<u64, Violation> {
         let mut exercised = 0;
-        let need = time_to_catch_up(&Extremes::after(recovery).longest);
+        let times = Times::of(recovery);
         for node in recovery.node_list().ids() {
             let Some(link) = server(recovery.memory(node)).and_then(|server| server.master())
             else {
                 continue;
             };
-            if !has_master(recovery, link.node()) {
-                continue;
-            }
+            let Some(level) = level_of(recovery, node) else { continue };
+            let need = times.at_level(level);
             exercised += 1;
             let down_for = recovery.machine(node).time_of_day.since(link.down_since());
             let down_for = down_for.min(recovery.at.since(recovery.window.since));
@@ -102,20 +147,38 @@ fn is_slowed_by_log(config: &RedisConfig, recovery: &Recovery<'_, RedisNode>) ->
         && round_trip + recovery.usual_disk().sync.longest().times(3) > patience
 }
 
-/// A side notices a silent link after `repl_timeout`, in the worst case one after the other.
-pub(in crate::redis) fn time_to_catch_up(config: &RedisConfig) -> Duration {
-    config.repl_timeout.times(2) + ATTEMPTS
+/// The time for the longest chain that commands can make of these servers, with small snapshots.
+pub(in crate::redis) fn time_to_catch_up(
+    config: &RedisConfig,
+    node_list: &NodeList<RedisRole>,
+    link: &Link,
+    disk: DiskSpec,
+) -> Duration {
+    let replicas = servers(node_list).skip(1).count();
+    let level = u64::try_from(replicas).unwrap_or(u64::MAX);
+    Times::new(config, link, disk, SNAPSHOT_MIN).at_level(level)
 }
 
-/// Returns `true` if a server is a master, or follows one over other replicas.
-fn has_master(recovery: &Recovery<'_, RedisNode>, mut node: NodeId) -> bool {
+/// The time to save, send and load the largest snapshot twice: a replica can wait for another one.
+pub(in crate::redis) fn snapshot_time(recovery: &Recovery<'_, RedisNode>) -> Duration {
+    let config = Extremes::after(recovery).longest;
+    let time = |node: NodeId| {
+        let keys = server(recovery.memory(node))?.keyspace();
+        let save = config.rdb_key_save_delay.times(keys.len())
+            + transfer_time(keys.bytes(), config.rdb_save_rate);
+        let load = transfer_time(keys.bytes(), config.rdb_load_rate);
+        Some(config.fork + save + load)
+    };
+    let longest = recovery.node_list().ids().filter_map(time).max();
+    longest.unwrap_or(Duration::ZERO).times(2)
+}
+
+/// Returns the number of links from a server to its master, if it follows one that runs.
+fn level_of(recovery: &Recovery<'_, RedisNode>, mut node: NodeId) -> Option<u64> {
     // Replicas can follow each other in a circle.
-    for _ in 0..recovery.node_list().len() {
-        match server(recovery.memory(node)).map(|server| server.master()) {
-            None => return false,
-            Some(None) => return true,
-            Some(Some(master)) => node = master.node(),
-        }
+    for level in (0_u64..).take(recovery.node_list().len()) {
+        let Some(link) = server(recovery.memory(node))?.master() else { return Some(level) };
+        node = link.node();
     }
-    false
+    None
 }

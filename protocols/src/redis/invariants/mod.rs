@@ -19,7 +19,7 @@ mod wait;
 
 pub use acknowledged::AcknowledgedWrites;
 pub use catch_up::ReplicasCatchUp;
-pub(super) use catch_up::{server_fault, time_to_catch_up};
+pub(super) use catch_up::{CRON, SNAPSHOT_MIN, server_fault, snapshot_time, time_to_catch_up};
 pub use data::EqualData;
 pub use lag::BoundedLag;
 pub use offsets::OffsetMonotonicity;

@@ -72,7 +72,7 @@ impl Protocol for RedisSentinel {
         link: &Link,
         disk: DiskSpec,
     ) -> Result<Duration, &'static str> {
-        invariants::recovery_time(&Extremes::at_start(config, node_list), link, disk)
+        invariants::recovery_time(&Extremes::at_start(config, node_list), node_list, link, disk)
     }
 
     fn subtitle(config: &RedisConfig) -> Vec<String> {

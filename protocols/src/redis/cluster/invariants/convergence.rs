@@ -3,16 +3,18 @@
 use std::collections::BTreeMap;
 
 use sim_engine::{
-    Delivery, Duration, Invariant, InvariantInfo, NodeId, Reads, Recovery, Violation,
+    Delivery, Duration, Invariant, InvariantInfo, Moment, NodeId, Reads, Recovery, Violation,
 };
 
 use super::clocks::{Clocks, LATE_PINGS};
+use super::evidence::{NodeSet, packet};
 use super::recovery::{Times, instability, suspension, views};
 use super::settling::{BORROWED_EPOCH, BorrowedEpochs, Condition};
 use super::{Findings, Step};
 use crate::kit::{RecoveryInvariant, RecoveryWatch, liveness};
 use crate::redis::cluster::node::count;
-use crate::redis::state::cluster::SLOTS;
+use crate::redis::invariants::slot;
+use crate::redis::state::cluster::{SLOTS, Slots};
 use crate::redis::{RedisConfig, RedisNode};
 
 pub(super) const VIEWS_CONVERGE: InvariantInfo = liveness(
@@ -39,8 +41,32 @@ const IMPORTING: &str = "a master ignores claims to a slot that it imports (Redi
 const UNRESOLVED: &str = "two claims of one epoch are resolved only while both masters run (Redis, \
                           cluster.c, clusterHandleConfigEpochCollision)";
 
+const UNANNOUNCED: &str = "a node keeps a slot with its former owner until the new one claims it \
+                           (Redis, cluster.c, clusterUpdateSlotsConfigWith)";
+
 #[derive(Debug, Default)]
-pub(super) struct ViewsConverge;
+pub(super) struct ViewsConverge {
+    /// The claims of each master, with the nodes at which each was its last since their start.
+    claims: Vec<Vec<(Slots, NodeSet)>>,
+}
+
+impl ViewsConverge {
+    /// Returns `true` if a node is down with the slot on its disk, and that claim has not reached
+    /// the observer. No other node passes it on: `UPDATE` only corrects the claim of a sender.
+    fn has_missed(
+        &self,
+        observer: NodeId,
+        owner: NodeId,
+        slot: u16,
+        recovery: &Recovery<'_, RedisNode>,
+    ) -> bool {
+        let is_on_disk = recovery.durable(owner).nodes.map.owner(slot) == Some(owner);
+        let mut claims = self.claims.get(owner.index()).into_iter().flatten();
+        let has_arrived =
+            claims.any(|(slots, receivers)| slots.contains(slot) && receivers.contains(observer));
+        !recovery.is_up(owner) && is_on_disk && !has_arrived
+    }
+}
 
 /// Returns `true` if a node is down, and its disk has a claim to the slot in this epoch.
 fn is_lost_rival(rival: NodeId, slot: u16, epoch: u32, recovery: &Recovery<'_, RedisNode>) -> bool {
@@ -59,6 +85,35 @@ impl Condition for ViewsConverge {
 
     fn settling_time(recovery: &Recovery<'_, RedisNode>) -> Duration {
         Times::of(recovery).gossip()
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        let Some(packet) = packet(delivery.message) else { return };
+        // A replica only repeats the claim of its master, and no node adopts that.
+        if !packet.header.is_master {
+            return;
+        }
+        let claimed = &packet.header.claim.slots;
+        let claims = slot(&mut self.claims, delivery.from);
+        if claims.iter().all(|(slots, _)| slots != claimed) {
+            claims.push((claimed.clone(), NodeSet::default()));
+        }
+        for (slots, receivers) in claims {
+            if *slots == *claimed {
+                receivers.insert(delivery.to);
+            } else {
+                receivers.remove(delivery.to);
+            }
+        }
+    }
+
+    fn look(&mut self, look: &Step<'_>) {
+        // A node can crash before it has saved a claim.
+        if look.moment == Moment::Crash {
+            for (_, receivers) in self.claims.iter_mut().flatten() {
+                receivers.remove(look.node);
+            }
+        }
     }
 
     fn check(
@@ -91,7 +146,14 @@ impl Condition for ViewsConverge {
                     let surplus = conf.map.slots(*id).without(&slots);
                     let is_imported =
                         surplus.ranges().flatten().all(|slot| conf.is_importing(slot));
-                    findings.extend([wrong("slots").exempt_if(is_imported, IMPORTING)]);
+                    let is_missed = |slot: u16| {
+                        let owner = node.conf().map.owner(slot);
+                        owner.is_some_and(|owner| self.has_missed(*other, owner, slot, recovery))
+                    };
+                    let mut kept = surplus.ranges().flatten();
+                    let is_explained = kept.all(|slot| conf.is_importing(slot) || is_missed(slot));
+                    let limit = if is_imported { IMPORTING } else { UNANNOUNCED };
+                    findings.extend([wrong("slots").exempt_if(is_explained, limit)]);
                 }
                 for (mut part, owner) in parts().filter(|(_, owner)| *owner != Some(*id)) {
                     let epoch = node.conf().config_epoch(*id);

@@ -5,18 +5,11 @@ use sim_engine::{DiskSpec, Duration, Link, NodeId, Recovery};
 use super::member;
 use crate::kit::{connection_fault, node_fault, too_slow};
 use crate::redis::cluster::node::Member;
-use crate::redis::config::transfer_time;
-use crate::redis::invariants::server_fault;
+use crate::redis::invariants::{CRON, SNAPSHOT_MIN, server_fault};
 use crate::redis::own_config::Extremes;
 use crate::redis::roles::servers;
 use crate::redis::{RedisConfig, RedisNode};
 use crate::vec_map::VecMap;
-
-/// The period of `replicationCron`, and the unit of its timeouts.
-const CRON: Duration = Duration::secs(1);
-
-/// The time for a small snapshot: a master checks every 100 ms whether its file is complete.
-const SNAPSHOT_MIN: Duration = Duration::millis(250);
 
 /// The times of a cluster without faults.
 #[derive(Clone, Copy, Debug)]
@@ -96,19 +89,6 @@ pub(in crate::redis::cluster) fn recovery_time(
 /// The nodes that run.
 pub(super) fn views<'a>(recovery: &Recovery<'a, RedisNode>) -> VecMap<NodeId, &'a Member> {
     recovery.node_list().ids().filter_map(|id| Some((id, member(recovery.memory(id))?))).collect()
-}
-
-/// The time to save, send and load the largest snapshot twice: a replica can wait for another one.
-pub(super) fn snapshot_time(recovery: &Recovery<'_, RedisNode>) -> Duration {
-    let config = recovery.config();
-    let time = |node: &&Member| {
-        let keys = node.server.keyspace();
-        config.fork
-            + config.rdb_key_save_delay.times(keys.len())
-            + transfer_time(keys.bytes(), config.rdb_save_rate)
-            + transfer_time(keys.bytes(), config.rdb_load_rate)
-    };
-    views(recovery).values().map(time).max().unwrap_or(Duration::ZERO).times(2)
 }
 
 /// Returns why gossip need not reach all nodes.

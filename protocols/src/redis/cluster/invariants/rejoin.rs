@@ -5,12 +5,12 @@ use std::iter::successors;
 use sim_engine::{Delivery, Duration, Instant, InvariantInfo, NodeId, Recovery, Violation};
 
 use super::clocks::{Clocks, LATE_PINGS, LATE_SNAPSHOT};
-use super::recovery::{Times, instability, snapshot_time, views};
+use super::recovery::{Times, instability, views};
 use super::settling::{BORROWED_EPOCH, BorrowedEpochs, Condition};
 use super::{Findings, Step, member};
 use crate::kit::{liveness, too_slow};
 use crate::redis::cluster::node::{Member, count};
-use crate::redis::invariants::slot;
+use crate::redis::invariants::{slot, snapshot_time};
 use crate::redis::message::Message;
 use crate::redis::own_config::Extremes;
 use crate::redis::roles::servers;

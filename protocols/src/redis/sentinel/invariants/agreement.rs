@@ -196,6 +196,7 @@ fn reply_time(link: &Link, disk: DiskSpec) -> Duration {
 /// The time after which Sentinels agree and replicas have caught up, or why there is none.
 pub(in crate::redis::sentinel) fn recovery_time(
     extremes: &Extremes,
+    node_list: &NodeList<RedisRole>,
     link: &Link,
     disk: DiskSpec,
 ) -> Result<Duration, &'static str> {
@@ -203,7 +204,8 @@ pub(in crate::redis::sentinel) fn recovery_time(
         return Err("a reply may need longer than down-after");
     }
     let config = &extremes.longest;
-    extremes.flapping().map_or(Ok(time_needed(config).max(time_to_catch_up(config))), Err)
+    let need = time_needed(config).max(time_to_catch_up(config, node_list, link, disk));
+    extremes.flapping().map_or(Ok(need), Err)
 }
 
 /// Why the nodes may not agree, if so.
