@@ -11,7 +11,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     env:
-      # Each compiler has new lints, and other counts of instructions. `main-job` tries the newest one.
+      # Each compiler has new lints, and other counts of instructions. `main-job` builds with the newest one.
       RUSTUP_TOOLCHAIN: "1.95.0"
     steps:
       - uses: actions/checkout@v7
@@ -39,7 +39,7 @@ jobs:
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update
       - run: cargo run --locked -- --scenario split-brain
       - run: test -s partitura-out/split-brain-42/raft/figure.svg
-      - run: cargo check --locked --tests
+      - run: cargo check --locked --tests --profile quick
       - name: The run is the same as on other machines
         run: |
           digest=$(awk '$1 == "split-brain" { print $4 }' scenarios/tests/golden-digests.txt)

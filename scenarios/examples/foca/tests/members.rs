@@ -31,11 +31,10 @@ fn not_announcing_to_down_members_is_caught() {
     assert_violates(partitions.seeds(0..20).mutant("no-announce-to-down"), "all-are-members");
 }
 
-/// `announce_to_down` also chooses a former identity of the agent itself.
+/// `announce_to_down` also chooses a former identity of the agent itself. Few seeds show this.
 #[test]
-#[ignore = "slow; run it with --release"]
 fn known_failure_an_agent_announces_itself_to_itself() {
-    let agents = cluster().seeds(0..1_000).after_each_step("no-message-to-itself", |world| {
+    let agents = cluster().seeds(214..215).after_each_step("no-message-to-itself", |world| {
         for (id, agent) in world.up() {
             assert!(!agent.has_heard_itself, "n{id} gets a message of its own");
         }

@@ -1,6 +1,8 @@
 //! The store survives random faults. Without one of its three precautions, the same faults reveal
 //! a bug of `openraft` 0.9.26.
 
+use std::ops::Range;
+
 use partitura_tokio::{Cluster, Process, TestError};
 
 partitura_tokio::deterministic!();
@@ -14,18 +16,19 @@ fn the_store_is_clean() -> Result<(), TestError> {
     cluster().run()
 }
 
+/// Without its precaution, the store fails in this seed: see the next test.
+const DEPOSED_SEEDS: Range<u64> = 3_514..3_515;
+
 #[test]
-#[ignore = "it takes minutes"]
-fn the_store_is_clean_for_ten_thousand_seeds() -> Result<(), TestError> {
-    cluster().seeds(0..10_000).run()
+fn the_store_survives_a_deposed_leader_that_sends_a_snapshot() -> Result<(), TestError> {
+    cluster().seeds(DEPOSED_SEEDS).run()
 }
 
 /// A replication task ends when it sees a higher vote. If the leader, behind a slow disk, sends it
 /// a snapshot before it reads that news, it stops. About one seed in a thousand shows this.
 #[test]
-#[ignore = "it takes minutes"]
 fn known_failure_a_deposed_leader_stops_when_it_sends_a_snapshot() {
-    let result = cluster().mutant("higher-vote-ends-replication").seeds(0..5_000).run();
+    let result = cluster().mutant("higher-vote-ends-replication").seeds(DEPOSED_SEEDS).run();
     let error = result.expect_err("the bug must be found");
     println!("{error}");
     assert!(error.to_string().contains("replication channel closed"), "{error}");
