@@ -14,7 +14,7 @@ use scenarios::{Scenario, catalog};
 /// A run that violates `leader-completeness`.
 const FAILING: &str = "raft-figure8-indirect-commit --mutant commit-old-term";
 
-/// A command, its exit code, and a part of what it prints. Later ones read the files of earlier ones.
+/// A command, its exit code, and a part of what it prints. Some read what others have written.
 const COMMANDS: &[(&str, i32, &str)] = &[
     ("run split-brain", 0, "figure.svg"),
     ("list deadlock", 0, "txn2-deadlock"),

@@ -226,14 +226,13 @@ fn commit_protocols_show_decisions_and_named_values() {
 }
 
 #[test]
-fn inactive_nodes_are_hidden_if_there_are_too_many() {
+fn inactive_nodes_are_hidden() {
     let mut s = led(30, 0);
     append(&mut s, 20, ("n1", "n27"), 9);
     let layout = laid_out("many", &report("Thirty servers", s.trace(ms(60))));
     let names: Vec<_> = layout.plot.lanes.iter().map(|lane| lane.name.as_str()).collect();
-    assert_eq!(names.len(), 7);
-    assert!(names.contains(&"n1") && names.contains(&"n27"), "{names:?}");
-    assert!(layout.subtitle.join(" ").contains("23 nodes are hidden."));
+    assert_eq!(names, ["n1", "n27"]);
+    assert!(layout.subtitle.join(" ").contains("28 nodes are hidden."));
 }
 
 #[test]

@@ -76,7 +76,20 @@ impl SweepSummary {
                 }
             }
         }
+        if notes.is_empty() && self.has_unjudged_recovery_step() {
+            let note = "the step `recover` was judged in no seed; a single run gives the reason";
+            notes.push(note.to_owned());
+        }
         notes
+    }
+
+    /// True if a step asks for a recovery, and liveness is only ever suspended. That is no gap,
+    /// because a scenario may be about such a case.
+    fn has_unjudged_recovery_step(&self) -> bool {
+        let mut liveness = self.invariants.iter().filter(|tally| is_liveness(tally));
+        self.steps.iter().any(|step| step.kind == RECOVER)
+            && liveness.clone().any(|tally| tally.suspended > 0)
+            && liveness.all(|tally| tally.held + tally.violated == 0)
     }
 
     /// True if the result is undecided only because a budget has left seeds out. The seeds that

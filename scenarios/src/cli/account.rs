@@ -96,6 +96,17 @@ impl Account {
         }
         out + "\n"
     }
+
+    /// The same text for the page of a workflow, if anything was skipped: nobody opens the log of a
+    /// green job.
+    pub(super) fn annotation(&self) -> String {
+        if self.skipped.is_empty() {
+            return String::new();
+        }
+        let text = self.text();
+        let escaped = text.trim_end().replace('%', "%25").replace('\r', "%0D").replace('\n', "%0A");
+        format!("::notice title=skipped input::{escaped}\n")
+    }
 }
 
 /// Refuses to search the catalog for the name of a folder.

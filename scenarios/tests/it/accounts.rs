@@ -101,6 +101,9 @@ fn a_file_that_looks_like_input_but_cannot_be_read_is_an_error_at_any_depth() {
         ("simulations/more/cut.json", scenario[..80].to_owned()),
         ("simulations/more/list.json", format!("[{scenario}]")),
         ("simulations/more/orders.json5", scenario.clone()),
+        ("simulations/more/orders.json.txt", scenario.clone()),
+        ("simulations/more/orders.txt", format!("/* ours */\n{scenario}")),
+        ("simulations/target/cut.json", scenario[..80].to_owned()),
         ("simulations/more/orders", scenario),
         ("simulations/more/orders.yaml", "systems:\n  - protocol: raft\n".to_owned()),
         ("simulations/more/typos.json", r#"{"nodes": [], "duration": "1s"}"#.to_owned()),
@@ -122,6 +125,33 @@ fn a_folder_is_no_word_of_the_catalog() {
     assert_result(&folder, "sweep tests --seeds 1", 2, "the folder `tests` has no scenario file");
     let (code, _, notes) = folder.texts("gallery site tests");
     assert!(code == 2 && notes.contains("`tests` is a folder"), "{notes}");
+    folder.file("raft-chaos/payments.json", &payments().to_string());
+    assert_result(&folder, "sweep raft-chaos --seeds 4", 1, "read 1 scenario file");
+}
+
+#[test]
+fn merge_reads_a_summary_in_a_subfolder_of_any_name() {
+    let folder = repository();
+    for shard in ["1/2", "2/2"] {
+        folder.texts(&format!("sweep simulations --seeds 4 --shard {shard} --out all/orders"));
+        folder.texts(&format!("sweep payments.json --seeds 4 --shard {shard} --out all/blocks"));
+    }
+    assert_result(&folder, "merge all", 1, "read 4 summary files");
+    std::fs::remove_dir_all(folder.0.join("all/blocks")).unwrap();
+    folder.texts("sweep payments.json --seeds 4 --out all/whole");
+    for _ in 0..2 {
+        assert_result(&folder, "merge all --out all/merged", 1, "read 3 summary files");
+    }
+}
+
+#[test]
+fn a_workflow_gets_a_notice_of_skipped_files() {
+    let folder = repository();
+    folder.file("simulations/api.yaml", "summary: the protocol of our systems\n");
+    let output = folder.command(TEST).env("GITHUB_ACTIONS", "true").output().unwrap();
+    let notes = String::from_utf8_lossy(&output.stderr);
+    let notice = notes.lines().find(|line| line.starts_with("::notice"));
+    assert!(output.status.success() && notice.is_some_and(|it| it.contains("api.yaml")), "{notes}");
 }
 
 #[test]
@@ -150,7 +180,9 @@ fn an_audit_names_what_it_skips_and_refuses_a_configuration_that_it_cannot_read(
     let sentinel = include_str!("../../examples/deployment/sentinel.conf");
     let folder = Folder::new("accounts-audit");
     folder.file("site/sentinel.conf", sentinel).file("site/notes.txt", "nothing");
+    folder.file("site/.old/sentinel.conf", sentinel);
     assert_result(&folder, "audit site --seeds 1", 1, "notes.txt");
+    assert_result(&folder, "audit site --seeds 1", 1, ".old");
     folder.file("site/redis.conf", "port 6379\nappendonly no\n\0\0");
     assert_result(&folder, "audit site --seeds 1", 2, "redis.conf: this file is binary");
 }

@@ -456,7 +456,7 @@ fn show_describes_a_scenario() {
     Raft split brain: an isolated leader accepts writes but cannot commit them
 
     Two servers can be leader at the same time, in different terms. Only the one with a majority can
-    commit. The entries of the other one are never acknowledged and are overwritten when the network
+    commit. The entries of the other one are never committed and are overwritten when the network
     heals.
 
       name      split-brain

@@ -12,7 +12,7 @@ use crate::folder::Folder;
 
 const PARTITION: &str = "one-partition-six-systems";
 
-/// `PARTITURA_SEEDS=200 cargo test comparison` checks more seeds.
+/// `PARTITURA_SEEDS=200 cargo test --profile quick comparison` checks more seeds.
 #[expect(clippy::disallowed_methods, reason = "a switch for the person who runs the tests")]
 fn seeds() -> Range<u64> {
     0..std::env::var("PARTITURA_SEEDS").map_or(10, |n| n.parse().unwrap())

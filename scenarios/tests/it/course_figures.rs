@@ -101,7 +101,8 @@ pub(crate) fn check_lesson(drawn: &Drawn) {
 
 /// A caption has its number at its event.
 fn misplaced(step: &StoryStep, report: &Report, svg: &str, panels: &[Panel]) -> Option<String> {
-    let Some((_, group)) = svg.split_once(&format!("-step-{}\" class=\"step\"", step.number)) else {
+    let Some((_, group)) = svg.split_once(&format!("-step-{}\" class=\"step\"", step.number))
+    else {
         return Some("no number is drawn".to_owned());
     };
     let (_, disc) = group.split_once("<circle").unwrap();
@@ -123,14 +124,16 @@ fn undrawn_messages(sentence: &str, kinds: &[&str], svg: &str) -> Vec<String> {
     let is_drawn = |kind: &str| {
         arrows.iter().any(|arrow| words(&arrow.to_lowercase()).contains(&&*kind.to_lowercase()))
     };
-    let sentence = NO_MESSAGES.into_iter().fold(sentence.to_owned(), |it, part| it.replace(part, ""));
+    let sentence =
+        NO_MESSAGES.into_iter().fold(sentence.to_owned(), |it, part| it.replace(part, ""));
     let words = words(&sentence);
     let mut undrawn = Vec::new();
     for (position, word) in words.iter().enumerate() {
         // `Commit` at the beginning of a sentence is a plain word, and `COMMIT` never is.
         let is_name = word.chars().skip(1).any(|letter| letter.is_ascii_uppercase());
         let is_kind = kinds.iter().any(|kind| kind.eq_ignore_ascii_case(word));
-        let is_denied = position > 0 && ["no", "No", "not", "without"].contains(&words[position - 1]);
+        let is_denied =
+            position > 0 && ["no", "No", "not", "without"].contains(&words[position - 1]);
         if is_name && is_kind && !is_denied && !is_drawn(word) {
             undrawn.push(format!("no arrow is a {word}"));
         }

@@ -103,7 +103,7 @@ fn test_runs_the_scenarios_of_a_folder_and_says_what_it_reuses() {
     let (code, out, _) = folder.texts("test simulations --seeds 2");
     assert!(code == 0 && out.ends_with("1 passed, 0 failed\n") && !out.contains("reused"), "{out}");
     let (_, out, notes) = folder.texts("test simulations --seeds 2");
-    assert!(out.starts_with("2 runs, 2 of them reused\n") && notes.contains("reused"), "{out}");
+    assert!(out.contains("\n2 runs, 2 of them reused\n") && notes.contains("reused"), "{out}");
     folder.file("simulations/broken.json", "{");
     assert_result(&folder, "test simulations", 2, "broken.json");
 }

@@ -54,6 +54,8 @@ fn limits_of_wipes_addresses_and_old_votes_are_named() {
         ("sentinel-overlap-splits-the-voters", "", "failed-master-replaced", "overlapping"),
         ("cluster-snapshot-of-a-former-replica", "", "keys-at-owner", "loadDataFromDisk"),
         ("cluster-rival-stays-down", "", "views-converge", "while both masters run"),
+        ("cluster-new-owner-stays-down", "", "views-converge", "with its former owner"),
+        ("txn3-forgotten-vote-misses-the-commit", "", "linearizability", "does not bind"),
         ("sentinel-reset-elects-itself", "", "sentinels-agree", "sentinelGetLeader"),
         ("cluster-clock-back-no-pings", "", "failure-detected", "clusterCron"),
         ("cluster-clock-back-keeps-fail", "", "members-rejoin", "clusterCron"),

@@ -1,6 +1,6 @@
 //! A fuzz target: changed scenario files never cause a panic.
 //!
-//! `cargo test` tries seeded changes (`mutate.rs`). This target adds coverage guidance:
+//! The optimized tests try seeded changes (`mutate.rs`). This target adds coverage guidance:
 //!
 //! ```sh
 //! cargo install cargo-bolero

@@ -110,14 +110,14 @@ fn a_history_in_which_no_update_took_effect_is_undecided() {
 }
 
 #[test]
-fn a_read_can_show_an_update_without_an_answer() {
+fn an_update_without_an_answer_promises_nothing_even_if_a_read_shows_it() {
     for lines in [
         "0 write 1 => info\n1 read nil => ok 1",
         "0 write 0 => info\n1 read nil => ok nil\n1 read nil => ok 0",
         "0 enqueue 1 => info\n1 dequeue nil => ok 1",
         "0 txn [[:append :x 1]] => info\n1 txn [[:r :x nil]] => ok [[:r :x [1]]]",
     ] {
-        assert_verdict(lines, "", 0, "✓");
+        assert_verdict(lines, "", 3, "No update succeeded");
     }
     assert_verdict("0 write 1 => fail\n1 read nil => ok 0", "", 1, "illegal");
 }

@@ -82,10 +82,11 @@ fn lines_and_columns_end_where_people_see_them_end() {
 fn balances_are_negative_only_on_request() {
     let overdraft = "0 read nil => {0 50, 1 50}; 0 transfer {:from 0, :to 1, :amount 70}; \
                      0 read nil => {0 -20, 1 120}";
-    for (history, model) in [(overdraft, ""), ("0 read nil => {0 -20, 1 120}", "--model bank")] {
-        check(history, model, 1, "add `--negative-balances`");
-        check(history, &format!("{model} --negative-balances"), 0, "legal");
-    }
+    check(overdraft, "", 1, "add `--negative-balances`");
+    check(overdraft, "--negative-balances", 0, "legal");
+    let at_first = "0 read nil => {0 -20, 1 120}";
+    check(at_first, "--model bank", 1, "add `--negative-balances`");
+    check(at_first, "--model bank --negative-balances", 3, "No update succeeded");
 }
 
 #[test]
@@ -130,8 +131,8 @@ fn weaker_levels_accept_what_is_linearizable() {
     let drain = "0 :invoke :enqueue 1\n0 :ok :enqueue 1\n1 :invoke :enqueue 2\n\
                  0 :invoke :drain nil\n0 :ok :drain [1]\n1 :ok :enqueue 2\n";
     check_text(drain, "--consistency sequential", 0, "legal");
-    check("0 read nil => 0", "--model counter --consistency session", 0, "legal");
-    check("0 read nil => []", "--model log --consistency session", 0, "legal");
+    check("0 read nil => 0; 1 add 1", "--model counter --consistency session", 0, "legal");
+    check("0 read nil => []; 1 append 1", "--model log --consistency session", 0, "legal");
 }
 
 #[test]

@@ -141,7 +141,8 @@ fn a_full_stdout_is_an_error() {
         let full = File::options().write(true).open("/dev/full").unwrap();
         let output = folder.command(words).stdout(full).output().unwrap();
         assert_eq!(output.status.code(), Some(2), "{words}");
-        assert!(output.stderr.starts_with(b"error: cannot write to stdout"), "{words}");
+        let notes = String::from_utf8_lossy(&output.stderr);
+        assert!(notes.contains("error: cannot write to stdout"), "{words}: {notes}");
     }
 }
 

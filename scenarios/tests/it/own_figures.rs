@@ -54,8 +54,9 @@ fn the_start_before_the_first_step_is_left_out() {
 fn a_node_that_takes_no_part_has_no_lane() {
     let folder = Folder::new("own-figures-lanes");
     let lanes = |detail: &str| {
-        let words =
-            format!("shard-chord-finger-routing --set figure=null --no-files --export svg=-{detail}");
+        let words = format!(
+            "shard-chord-finger-routing --set figure=null --no-files --export svg=-{detail}"
+        );
         folder.texts(&words).1.matches("class=\"lane\"").count()
     };
     assert!((2..lanes(" --detail full")).contains(&lanes("")));

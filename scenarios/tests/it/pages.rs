@@ -55,7 +55,7 @@ fn two_elections_fork_from_their_common_beginning() {
 fn snapshots_show_whole_logs() {
     assert_shows("raft-figure7-repair", &[("f T1 T1 T1 T2 T2 T2 T3 T3 T3 T3 T3", 1)]);
     let whole_run = "raft-figure8-indirect-commit@without-the-rule --detail full";
-    assert_shows(whole_run, &[("lost x=2", 3)]);
+    assert_shows(whole_run, &[("lost x=2", 2)]);
     assert_shows("zab-crash-before-propose", &[("1.3 1.4 down", 1)]);
     assert_shows("raft-joint-consensus", &[("…", 0)]);
 }

@@ -131,7 +131,8 @@ fn the_terminal_tells_each_new_leader_and_claims_no_recovery() {
     let (_, after_crash) = short.split_once(" 41000 ms ").unwrap();
     assert!(after_crash.contains(" 42040 ms "), "{short}");
     assert!(told("sen-leader-vote-majority@two-of-five").contains("until its last attempt"));
-    let empty = told("sen-no-failover@empty-restart");
+    let empty = terminal(&without_lesson("sen-no-failover@empty-restart"), false);
+    let empty = empty.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(empty.contains("one operation of c1 is") && !empty.contains("state on its disk"));
 }
 

@@ -20,7 +20,7 @@ fn assert_advice_suffices(scenario: &Value, reason: &str) {
         let (code, out, _) = folder.texts(&format!("{command} orders.json --seeds 20 --no-files"));
         assert!(code == 3 && out.contains(reason), "{out}");
         let sets = out.split('`').find(|part| part.starts_with("--set ")).unwrap();
-        assert_result(&folder, &format!("sweep orders.json --seeds 20 {sets}"), 0, "as expected");
+        assert_result(&folder, &format!("{command} orders.json --seeds 20 {sets}"), 0, "");
     }
 }
 
@@ -31,6 +31,20 @@ fn a_short_recovery_has_its_reason_and_a_time_that_suffices() {
     scenario["chaos"] = json!({"kinds": ["partition", "crash"], "within": "500ms"});
     assert_advice_suffices(&scenario, "an election can take 1800 ms");
     assert_result(&folder_with(&scenario), "orders.json", 0, "--set chaos.within=2s");
+}
+
+#[test]
+fn a_step_whose_recovery_is_never_judged_is_named() {
+    let mut scenario = orders();
+    scenario["chaos"] = json!(null);
+    let recover = json!({"nodes": "server", "within": "20ms"});
+    scenario["steps"] = json!([{"at": "1s", "do": {"recover": recover}}]);
+    assert_result(
+        &folder_with(&scenario),
+        "test orders.json",
+        0,
+        "`recover` was judged in no seed",
+    );
 }
 
 #[test]

@@ -12,7 +12,11 @@ use crate::document::{Document, Problem, read_at_most};
 use crate::file::is_failure;
 
 /// Folders that have the files of programs, and none of their user.
-const OTHER_FOLDERS: [&str; 3] = ["partitura-out", "target", "node_modules"];
+const OTHER_FOLDERS: [&str; 2] = ["partitura-out", "node_modules"];
+/// The file with which Cargo and other programs mark such a folder.
+const CACHE_TAG: &str = "CACHEDIR.TAG";
+/// The endings that editors and tools add to the name of a copy.
+const BACKUP_ENDINGS: [&str; 6] = ["bak", "old", "orig", "rej", "save", "swp"];
 /// Fields that other JSON files rarely have. A scenario with a misspelled field still has two.
 const SCENARIO_FIELDS: [&str; 8] =
     ["systems", "lesson", "nodes", "duration", "steps", "chaos", "workload", "expect"];
@@ -113,10 +117,10 @@ fn unreadable(path: &Path, error: &std::io::Error) -> Problem {
 fn reason_to_skip(path: &Path) -> Option<&'static str> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let is_json = has_ending(path, &["json", "jsonc"]);
-    let is_copy = name.contains(".json.") || name.contains(".jsonc.") || name.ends_with('~');
+    let is_copy = has_ending(path, &BACKUP_ENDINGS) || name.ends_with('~');
     if name.starts_with('.') {
         Some("hidden")
-    } else if path.is_dir() && OTHER_FOLDERS.contains(&&*name) {
+    } else if path.is_dir() && (OTHER_FOLDERS.contains(&&*name) || path.join(CACHE_TAG).exists()) {
         Some("written by a program")
     } else if path.is_dir() && path.is_symlink() {
         // Such links can form a cycle.
@@ -126,7 +130,7 @@ fn reason_to_skip(path: &Path) -> Option<&'static str> {
     } else if !path.is_file() && (path.exists() || !is_json) {
         // Reading a pipe would block. A broken link to a JSON file is an error instead.
         Some("no regular file")
-    } else if is_copy && !is_json {
+    } else if is_copy {
         Some("a backup")
     } else {
         None
@@ -159,11 +163,14 @@ fn looks_like_input(path: &Path) -> Result<bool, Problem> {
     let head = String::from_utf8_lossy(&head);
     let mut lines = head.lines().map(str::trim);
     let first_line = lines.find(|line| !line.is_empty() && !line.starts_with("//"));
-    let is_object = first_line.is_some_and(|line| line.starts_with('{'));
+    let is_object = first_line.is_some_and(|line| line.starts_with('{') || line.starts_with("/*"));
     if !is_object && !has_ending(path, &OTHER_LANGUAGES) {
         return Ok(false);
     }
-    let has_word = |word: &str| head.split(|c: char| !c.is_alphanumeric()).any(|it| it == word);
-    let has_system = has_word("systems") && has_word("protocol");
+    let has_field = |field: &str| {
+        let spellings = ["\":", "\" :", "':", ":", " =", "=", "]]"];
+        spellings.iter().any(|ending| head.contains(&format!("{field}{ending}")))
+    };
+    let has_system = has_field("systems") && has_field("protocol");
     Ok(has_system || head.contains("partitura-failure/"))
 }

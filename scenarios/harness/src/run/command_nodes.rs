@@ -57,7 +57,12 @@ fn check_node(name: &str, file: &AdminFile, names: &Names<'_>) -> Found<()> {
     if names.node_list.find(name).is_some() {
         return Ok(());
     }
-    let is_one = match names.selector(name, &file.bound, &file.path)? {
+    let selector = names.selector(name, &file.bound, &file.path);
+    // Such a scenario is about what a server says to an unknown name.
+    if selector.is_err() && names.expects_reply_to(name) {
+        return Ok(());
+    }
+    let is_one = match selector? {
         Selector::Node(_) | Selector::Leader | Selector::AFollower => true,
         Selector::Named(name) => name != Selector::MINORITY && names.named(&name).len() <= 1,
         Selector::Followers | Selector::Rest | Selector::AllNodes | Selector::Side(_) => false,

@@ -7,7 +7,7 @@ use sim_engine::{NodeId, NodeList, Operation, Selector, Topology};
 
 use super::protocol::Entry;
 use crate::document::{Complaint, Path};
-use crate::file::operation_name;
+use crate::file::{ReplyFile, operation_name};
 
 /// The selectors without a name.
 const SELECTORS: [&str; 7] = [
@@ -26,6 +26,7 @@ pub(crate) struct Names<'n> {
     pub(crate) node_list: NodeList<()>,
     pub(crate) topology: Option<&'n Topology>,
     serves: &'n dyn Fn(&Operation) -> bool,
+    replies: &'n [ReplyFile],
 }
 
 /// The names defined by `bind` in the previous steps.
@@ -38,7 +39,16 @@ impl<'n> Names<'n> {
         topology: Option<&'n Topology>,
         serves: &'n dyn Fn(&Operation) -> bool,
     ) -> Self {
-        Self { entry, node_list, topology, serves }
+        Self { entry, node_list, topology, serves, replies: &[] }
+    }
+
+    pub(crate) fn with_replies(self, replies: &'n [ReplyFile]) -> Self {
+        Self { replies, ..self }
+    }
+
+    /// True if the scenario expects a reply to a request with this word.
+    pub(crate) fn expects_reply_to(&self, word: &str) -> bool {
+        self.replies.iter().any(|reply| reply.to.split_whitespace().any(|it| it == word))
     }
 
     /// Parses a selector and checks its name.

@@ -62,7 +62,8 @@ pub fn build_with<P: Protocol + 'static>(
         .and_then(|()| P::check_together(&config, &node_list, &durables))
         .map_err(|misfit| complaint(&misfit, draft))?;
     check_roles(&node_list, draft.topology)?;
-    let names = Names::new(draft.entry, node_list.anonymous(), draft.topology, &serves);
+    let names = Names::new(draft.entry, node_list.anonymous(), draft.topology, &serves)
+        .with_replies(&file.expect.replies);
     let system = &file.systems[draft.system].name;
     let Planned { steps, lines, subjects } = plan_steps(file, system, &names)?;
     let lesson = super::lesson::check(file, system, &names)?;

@@ -62,6 +62,9 @@ pub(super) fn collect(arguments: &[String]) -> Result<Vec<Input>, Problem> {
                 pending.extend(
                     entries(&file)?.into_iter().rev().map(|entry| (entry, Some(root.clone()))),
                 );
+            } else if name != "partitura-out" {
+                // Without a text, it is listed as skipped.
+                inputs.push(Input { path, root: root.unwrap_or_default(), ..Input::default() });
             }
         } else {
             let root = root.unwrap_or_else(|| paths::folder(&path).to_owned());
@@ -100,6 +103,11 @@ fn load(input: &mut Input) -> Result<(), Problem> {
         return Ok(());
     }
     let is_regular = path != STDIN && Path::new(path).is_file();
+    let is_broken_link = Path::new(path).is_symlink() && !Path::new(path).exists();
+    if !input.is_named && is_broken_link {
+        input.skipped = Some(Reason::Unreadable);
+        return Ok(());
+    }
     if !input.is_named && (!is_regular || paths::is_backup(paths::file_name(path))) {
         return Ok(());
     }

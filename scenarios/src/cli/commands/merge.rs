@@ -122,7 +122,8 @@ fn summary_files(
             files.push(name.clone());
             continue;
         }
-        let found = summaries_in(Path::new(name), mishaps)?;
+        let search = Search { root: Path::new(name), out: arguments.out.as_deref() };
+        let found = search.summaries_in(search.root, mishaps)?;
         if found.is_empty() && !arguments.allow_missing {
             let hint = "`sweep --shard 1/4` writes `summary-1-of-4.json`".to_owned();
             let what = format!("the folder `{name}` has no summary of a shard");
@@ -135,25 +136,49 @@ fn summary_files(
     Ok(files)
 }
 
-/// The files `summary-….json` in a folder and below it. All other files of a shard belong to one.
-fn summaries_in(folder: &Path, mishaps: &mut Mishaps) -> Result<Vec<String>, Problem> {
-    let mut files = Vec::new();
-    for path in entries(folder)? {
-        let name = path.file_name().unwrap_or_default().to_string_lossy();
-        let is_json = path.extension().is_some_and(|ending| ending == "json");
-        if path.is_dir() && path.is_symlink() {
-            mishaps.note(&format!("– skipped (a link to a folder): {}\n", path.display()));
-        } else if path.is_dir() {
-            if !PARTS_OF_A_SHARD.contains(&&*name) {
-                files.extend(summaries_in(&path, mishaps)?);
+/// A search for summaries in a folder and below it.
+struct Search<'p> {
+    root: &'p Path,
+    /// The folder to which `merge` writes.
+    out: Option<&'p Path>,
+}
+
+impl Search<'_> {
+    fn summaries_in(&self, folder: &Path, mishaps: &mut Mishaps) -> Result<Vec<String>, Problem> {
+        let paths = entries(folder)?;
+        let has_shard = paths.iter().any(|path| is_shard(path));
+        let whole = folder.join("summary.json");
+        let is_output = has_shard || whole.is_file();
+        // In these places, a `summary.json` is the result of an earlier `merge`.
+        let is_merged = has_shard
+            || folder == self.root
+            || self.out.is_some_and(|out| is_same_folder(out, folder));
+        let mut files = Vec::new();
+        for path in paths {
+            let is_part = PARTS_OF_A_SHARD.iter().any(|name| path.ends_with(name));
+            if path.is_dir() && path.is_symlink() {
+                mishaps.note(&format!("– skipped (a link to a folder): {}\n", path.display()));
+            } else if path.is_dir() {
+                if !(is_output && is_part) {
+                    files.extend(self.summaries_in(&path, mishaps)?);
+                }
+            } else if is_shard(&path) || (path == whole && !is_merged) {
+                files.push(path.display().to_string());
+            } else if is_json(&path) {
+                mishaps.note(&format!("– skipped (no summary of a shard): {}\n", path.display()));
             }
-        } else if is_json && name.starts_with("summary-") {
-            files.push(path.display().to_string());
-        } else if is_json {
-            mishaps.note(&format!("– skipped (no summary of a shard): {}\n", path.display()));
         }
+        Ok(files)
     }
-    Ok(files)
+}
+
+fn is_shard(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    is_json(path) && name.starts_with("summary-")
+}
+
+fn is_json(path: &Path) -> bool {
+    path.extension().is_some_and(|ending| ending == "json")
 }
 
 /// Copies the records of failing seeds into one file. Returns warnings about missing ones.

@@ -121,12 +121,16 @@ impl Printing {
             let written = drafted.and_then(|()| draft.keep().map_err(|(_, error)| error));
             mishaps.keep(written.map_err(|error| io_problem(file, &error)));
         }
-        if std::env::var_os("GITHUB_ACTIONS").is_none_or(|value| value != *"true") {
+        if !is_on_github() {
             return String::new();
         }
         summarize(std::env::var_os("GITHUB_STEP_SUMMARY"), summaries);
         sweep::annotations(&localized(summaries))
     }
+}
+
+pub(super) fn is_on_github() -> bool {
+    std::env::var_os("GITHUB_ACTIONS").is_some_and(|value| value == *"true")
 }
 
 /// Removes the results of an earlier sweep: they must not stand in for one that is killed, nor lie
@@ -145,6 +149,10 @@ pub(super) fn remove_summary(folder: &Path, part: &str) -> Result<(), Problem> {
 /// Removes the failure files and the charts that the summary in a folder names. Any other file may
 /// be the user's, or that of another shard.
 pub(super) fn remove_failures(folder: &Path, part: &str) -> Result<(), Problem> {
+    // Failure files there are meant to be kept.
+    if folder.starts_with("regressions") || folder.starts_with("./regressions") {
+        return Ok(());
+    }
     let text = std::fs::read(folder.join(format!("summary{part}.json"))).unwrap_or_default();
     let value = serde_json::from_slice(&text).unwrap_or_default();
     let summaries = parse_summaries("", value).unwrap_or_default();

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use partitura::document::Problem;
+use partitura::failure::Contents;
 use partitura::sweep::{Workers, guarded, variations};
 use reports::sweep::SweepSummary;
 
@@ -136,9 +137,11 @@ fn cases(arguments: &SweepArguments, account: &mut Account) -> Result<Vec<Case>,
     Ok(cases)
 }
 
-/// The exact name of a scenario stays that, also beside a folder that has the output of its run.
+/// The exact name of a scenario stays that beside a folder that has only the output of its run.
 fn is_folder(name: &str) -> bool {
-    Path::new(name).is_dir() && crate::catalog::find(name).is_none()
+    let path = Path::new(name);
+    let is_output = || Contents::of(path).is_ok_and(|contents| contents.scenarios.is_empty());
+    path.is_dir() && !(crate::catalog::find(name).is_some() && is_output())
 }
 
 /// The output folder.

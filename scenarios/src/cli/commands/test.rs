@@ -14,7 +14,7 @@ use crate::cli::account::Account;
 use crate::cli::answer::Answer;
 use crate::cli::args::Format;
 use crate::cli::commands::plan::{Case, Limits, Plan};
-use crate::cli::commands::summaries::{Printing, locate_failures};
+use crate::cli::commands::summaries::{Printing, is_on_github, locate_failures};
 use crate::cli::commands::verdict::Verdict;
 use crate::cli::mishaps::Mishaps;
 use crate::cli::program::localize;
@@ -34,6 +34,9 @@ pub(crate) struct TestArguments {
     /// Seeds from A to B-1; N means 0..N
     #[arg(long, value_name = "A..B", allow_hyphen_values = true, default_value = "0..20")]
     seeds: SeedRange,
+    /// Override a field of each scenario; repeatable
+    #[arg(long = "set", value_name = "PATH=VALUE")]
+    sets: Vec<String>,
     /// Also draw the settings of scenarios with random faults
     #[arg(long)]
     randomize: bool,
@@ -72,7 +75,10 @@ pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
     let mut mishaps = Mishaps::default();
     let swept = plan.run(folder.as_deref(), &baseline, &mut mishaps)?;
     let located = locate_failures(&swept.explained(), folder.as_slice());
-    let notes = printing.report_to_ci(&located, &mut mishaps);
+    let mut notes = printing.report_to_ci(&located, &mut mishaps);
+    if is_on_github() {
+        notes += &account.annotation();
+    }
     if let Some(folder) = arguments.regressions.as_ref().filter(|_| replayed.is_empty()) {
         mishaps.note(&format!("note: `{}` has no failure file to replay\n", folder.display()));
     }
@@ -120,10 +126,11 @@ fn cases(arguments: &TestArguments, account: &mut Account) -> Result<Vec<Case>, 
         return Err(Problem::new("all selected scenarios have the tag `slow`").hint(hint));
     }
     let case = |scenario: Scenario| {
+        let scenario = scenario.with_sets(&arguments.sets)?;
         let randomizes = arguments.randomize && scenario.file.chaos.is_some();
-        Case::new(scenario, randomizes)
+        Ok(Case { sets: arguments.sets.clone(), ..Case::new(scenario, randomizes) })
     };
-    Ok(scenarios.into_iter().map(case).collect())
+    scenarios.into_iter().map(case).collect()
 }
 
 fn belongs_to(scenario: &Scenario, family: &str) -> bool {

@@ -64,7 +64,7 @@ fn models_levels_input_formats_and_export_kinds_are_known() {
     for release in Release::all() {
         let flags = &commands(&release)["check-history"];
         for model in &flags["--model"] {
-            assert!(Workload::all().any(|known| known.name() == model), "{model}");
+            assert!(Workload::named(model).is_some(), "{model}");
         }
         for format in &flags["--input-format"] {
             assert!(InputFormat::named(format).is_some(), "{format}");
