@@ -35,7 +35,7 @@ const COMMANDS: &[(&str, i32, &str)] = &[
     ("mutants txn2-deadlock --seeds 1", 1, "caught"),
     ("audit sentinel.conf --seeds 1 --no-files", 1, "Sentinel"),
     ("check-history stale-read.edn --model register", 1, "illegal"),
-    ("conform recording.json --seeds 2", 0, "etcd"),
+    ("conform recording.json --seeds 20", 0, "etcd"),
     ("verify raft-elect --seeds 1", 0, "1 seed"),
     ("bench raft-elect --seconds 1", 0, "raft-elect"),
     ("completions bash", 0, "_partitura"),

@@ -136,11 +136,15 @@ fn merge_reads_a_summary_in_a_subfolder_of_any_name() {
         folder.texts(&format!("sweep simulations --seeds 4 --shard {shard} --out all/orders"));
         folder.texts(&format!("sweep payments.json --seeds 4 --shard {shard} --out all/blocks"));
     }
-    assert_result(&folder, "merge all", 1, "read 4 summary files");
+    let assert_reads = |words: &str, files: &str| {
+        let (code, _, notes) = folder.texts(words);
+        assert!(code == 1 && notes.contains(files), "{words}: {code}: {notes}");
+    };
+    assert_reads("merge all", "read 4 summary files");
     std::fs::remove_dir_all(folder.0.join("all/blocks")).unwrap();
     folder.texts("sweep payments.json --seeds 4 --out all/whole");
     for _ in 0..2 {
-        assert_result(&folder, "merge all --out all/merged", 1, "read 3 summary files");
+        assert_reads("merge all --out all/merged", "read 3 summary files");
     }
 }
 

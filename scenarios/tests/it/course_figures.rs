@@ -223,7 +223,8 @@ fn each_variant_of_the_course_has_a_figure_and_a_result() {
         let scenario = Scenario::load(&name).unwrap_or_else(|problem| panic!("{problem}"));
         let figure = &scenario.value()["figure"];
         // Charts and comparisons end with the range of their measure.
-        let has_result = figure["result"].is_string() || !figure["shows"].is_array();
+        let is_measured = figure["chart"].is_object() || !figure["shows"].is_array();
+        let has_result = figure["result"].is_string() || is_measured;
         if !scenario.file.has_figure() || !has_result {
             lacking.push(name);
         } else if OF_THE_CORE.contains(&scenario.family()) {

@@ -131,8 +131,9 @@ fn weaker_levels_accept_what_is_linearizable() {
     let drain = "0 :invoke :enqueue 1\n0 :ok :enqueue 1\n1 :invoke :enqueue 2\n\
                  0 :invoke :drain nil\n0 :ok :drain [1]\n1 :ok :enqueue 2\n";
     check_text(drain, "--consistency sequential", 0, "legal");
-    check("0 read nil => 0; 1 add 1", "--model counter --consistency session", 0, "legal");
-    check("0 read nil => []; 1 append 1", "--model log --consistency session", 0, "legal");
+    // These reads contradict nothing, and prove nothing either.
+    check("0 read nil => 0", "--model counter --consistency session", 3, "No update succeeded");
+    check("0 read nil => []", "--model log --consistency session", 3, "No update succeeded");
 }
 
 #[test]

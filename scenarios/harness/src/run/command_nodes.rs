@@ -24,7 +24,10 @@ pub(super) fn command<A: Admin>(file: &AdminFile, names: &Names<'_>) -> Found<A>
         if let Some(inner) = name.strip_prefix('{').and_then(|rest| rest.strip_suffix('}')) {
             *name = inner.to_owned();
         }
-        if result.is_ok() {
+        if is_meant_to_be_unknown(name, file, names) {
+            // The engine then sends it as it is.
+            *name = format!("\"{name}\"");
+        } else if result.is_ok() {
             result = check_node(name, file, names);
         }
     });
@@ -52,17 +55,17 @@ fn with_phrases<A: Admin>(file: &AdminFile) -> Option<A> {
     (left == 0).then_some(command)
 }
 
+/// True if the scenario is about what a server says to this unknown name.
+fn is_meant_to_be_unknown(name: &str, file: &AdminFile, names: &Names<'_>) -> bool {
+    names.expects_reply_to(name) && names.selector(name, &file.bound, &file.path).is_err()
+}
+
 /// Checks that a name or a selector can stand for one node.
 fn check_node(name: &str, file: &AdminFile, names: &Names<'_>) -> Found<()> {
     if names.node_list.find(name).is_some() {
         return Ok(());
     }
-    let selector = names.selector(name, &file.bound, &file.path);
-    // Such a scenario is about what a server says to an unknown name.
-    if selector.is_err() && names.expects_reply_to(name) {
-        return Ok(());
-    }
-    let is_one = match selector? {
+    let is_one = match names.selector(name, &file.bound, &file.path)? {
         Selector::Node(_) | Selector::Leader | Selector::AFollower => true,
         Selector::Named(name) => name != Selector::MINORITY && names.named(&name).len() <= 1,
         Selector::Followers | Selector::Rest | Selector::AllNodes | Selector::Side(_) => false,

@@ -7,7 +7,7 @@ use sim_engine::{NodeId, NodeList, Operation, Selector, Topology};
 
 use super::protocol::Entry;
 use crate::document::{Complaint, Path};
-use crate::file::{ReplyFile, operation_name};
+use crate::file::{ReplyFile, ScenarioFile, operation_name};
 
 /// The selectors without a name.
 const SELECTORS: [&str; 7] = [
@@ -26,7 +26,7 @@ pub(crate) struct Names<'n> {
     pub(crate) node_list: NodeList<()>,
     pub(crate) topology: Option<&'n Topology>,
     serves: &'n dyn Fn(&Operation) -> bool,
-    replies: &'n [ReplyFile],
+    replies: Vec<&'n ReplyFile>,
 }
 
 /// The names defined by `bind` in the previous steps.
@@ -39,10 +39,15 @@ impl<'n> Names<'n> {
         topology: Option<&'n Topology>,
         serves: &'n dyn Fn(&Operation) -> bool,
     ) -> Self {
-        Self { entry, node_list, topology, serves, replies: &[] }
+        Self { entry, node_list, topology, serves, replies: Vec::new() }
     }
 
-    pub(crate) fn with_replies(self, replies: &'n [ReplyFile]) -> Self {
+    /// Adds the replies that the file expects anywhere: its systems and variants share its steps.
+    pub(crate) fn with_replies_of(self, file: &'n ScenarioFile) -> Self {
+        let of_systems = file.systems.iter().filter_map(|system| system.expect.as_ref());
+        let of_variants = file.variants.iter().filter_map(|variant| variant.expect.as_ref());
+        let expectations = of_systems.chain(of_variants).chain([&file.expect]);
+        let replies = expectations.flat_map(|expect| &expect.replies).collect();
         Self { replies, ..self }
     }
 

@@ -63,7 +63,7 @@ pub fn build_with<P: Protocol + 'static>(
         .map_err(|misfit| complaint(&misfit, draft))?;
     check_roles(&node_list, draft.topology)?;
     let names = Names::new(draft.entry, node_list.anonymous(), draft.topology, &serves)
-        .with_replies(&file.expect.replies);
+        .with_replies_of(file);
     let system = &file.systems[draft.system].name;
     let Planned { steps, lines, subjects } = plan_steps(file, system, &names)?;
     let lesson = super::lesson::check(file, system, &names)?;

@@ -59,6 +59,7 @@ impl<N: Node> Simulation<N> {
 
     /// Replaces the selectors in the arguments of a command with the names of their nodes. Returns
     /// false if one of them does not match exactly one node: the command is then not sent.
+    /// A name in quotation marks is no selector, and only loses them.
     pub(super) fn name_nodes_of_command(&self, action: &mut Action<N::Admin>) -> bool {
         let Action::Admin { command, .. } = action else { return true };
         let mut named = Vec::new();
@@ -66,6 +67,8 @@ impl<N: Node> Simulation<N> {
         command.rename_nodes(&mut |name| {
             if let Some(id) = self.node_list.find(name) {
                 named.push(id);
+            } else if name.starts_with('"') {
+                *name = name.trim_matches('"').to_owned();
             } else if let [id] = self.find(&Selector::parse(name), &named)[..] {
                 named.push(id);
                 self.node_list.name(id).clone_into(name);

@@ -46,7 +46,14 @@ impl Spelling {
     pub(crate) fn new(mut command: impl Admin, typed: &str, nodes: &NodeList<()>) -> Self {
         let words: Vec<&str> = typed.split_whitespace().collect();
         let mut has_selector = false;
-        command.rename_nodes(&mut |name| has_selector |= nodes.find(name).is_none());
+        command.rename_nodes(&mut |name| {
+            if name.starts_with('"') {
+                // An unknown name, as the engine sends it.
+                *name = name.trim_matches('"').to_owned();
+            } else if nodes.find(name).is_none() {
+                has_selector = true;
+            }
+        });
         Self { debug: identity(&command, has_selector), has_selector, typed: words.join(" ") }
     }
 }
