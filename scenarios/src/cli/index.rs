@@ -126,7 +126,7 @@ fn language_of(words: &[String]) -> Result<Option<Scope>, Problem> {
 }
 
 /// The scenarios whose group has this name: a protocol or the `family` of their files.
-fn of_family(all: &[Indexed], family: Option<&str>) -> Result<Vec<Indexed>, Problem> {
+pub(super) fn of_family(all: &[Indexed], family: Option<&str>) -> Result<Vec<Indexed>, Problem> {
     let Some(family) = family else { return Ok(all.to_vec()) };
     let mut names = glossary::aliases(family);
     names.push(family);

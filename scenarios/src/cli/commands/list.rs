@@ -167,7 +167,8 @@ mod tests {
 
     #[test]
     fn the_overview_has_each_chapter_and_fits_two_screens() {
-        let text = overview(&index::all());
+        let all = index::all();
+        let text = overview(&all);
         assert!(
             text.lines().count() <= 50 && text.lines().all(|line| columns(line) <= 100),
             "{text}"
@@ -175,7 +176,7 @@ mod tests {
         assert_eq!(text.matches("(--family ").count(), CHAPTERS.len());
         assert!(!text.contains(": 0 lessons") && text.contains("list --all"), "{text}");
         for chapter in CHAPTERS {
-            assert!(index::matching(&[], Some(chapter.name)).is_ok(), "{}", chapter.name);
+            assert!(index::of_family(&all, Some(chapter.name)).is_ok(), "{}", chapter.name);
         }
     }
 }
