@@ -97,7 +97,7 @@ impl Account {
         out + "\n"
     }
 
-    /// The same text for the page of a workflow, if anything was skipped: nobody opens the log of a
+    /// The same text for the page of a workflow, if anything was skipped: no one opens the log of a
     /// green job.
     pub(super) fn annotation(&self) -> String {
         if self.skipped.is_empty() {
