@@ -4,7 +4,7 @@ set -euo pipefail
 root=$(realpath "$(dirname "$0")/..")
 source "$root/.ci/tools.sh"
 work=$(mktemp -d)
-trap 'jobs -p | xargs -r kill 2> /dev/null; wait; rm -rf "$work"' EXIT
+trap 'end_jobs; wait; rm -rf "$work"' EXIT
 mkdir -p "$tools" "$work/bin"
 test $# -eq 0 || ln -s "$(realpath "$1")" "$work/bin/partitura"
 export PATH=$work/bin:$tools/venv/bin:$PATH:/usr/sbin:$tools/conda/bin

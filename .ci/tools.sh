@@ -11,6 +11,11 @@ step() {
     rm "$file"
 }
 
+# Ends the commands that still run in the background. `jobs` also lists those that have ended, for which `kill` fails.
+end_jobs() {
+    jobs -p | xargs -r kill 2> /dev/null || true
+}
+
 as_root() { if [ "$EUID" -eq 0 ]; then "$@"; else sudo "$@"; fi; }
 
 from_debian() {
