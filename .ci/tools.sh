@@ -41,7 +41,7 @@ from_pypi() {
 # names them: those of the tests would take minutes.
 optimized_tests() {
     CARGO_PROFILE_RELEASE_OVERFLOW_CHECKS=true cargo --config 'profile.release.package."*".opt-level=0' \
-        test --release -p scenarios -p protocols -p partitura-tokio --test '*' "$@"
+        test --release -p scenarios -p partitura-tokio --test it --test first --test plain "$@"
 }
 
 # A checksum of the files that Git has or would add below these paths.

@@ -48,6 +48,11 @@ pub fn annotations(sweeps: &[SweepSummary]) -> String {
     out
 }
 
+/// The workflow command for a text that is neither an error nor a warning.
+pub fn notice(title: &str, text: &str) -> String {
+    format!("::notice title={}::{}\n", property(title), data(text))
+}
+
 /// An unmet expectation with the command of its seed, if it has one.
 fn text(sweep: &SweepSummary, why: &str) -> String {
     let violation = sweep.violated.iter().find(|violated| is_about(why, &violated.invariant));

@@ -76,20 +76,7 @@ impl SweepSummary {
                 }
             }
         }
-        if notes.is_empty() && self.has_unjudged_recovery_step() {
-            let note = "the step `recover` was judged in no seed; a single run gives the reason";
-            notes.push(note.to_owned());
-        }
         notes
-    }
-
-    /// True if a step asks for a recovery, and liveness is only ever suspended. That is no gap,
-    /// because a scenario may be about such a case.
-    fn has_unjudged_recovery_step(&self) -> bool {
-        let mut liveness = self.invariants.iter().filter(|tally| is_liveness(tally));
-        self.steps.iter().any(|step| step.kind == RECOVER)
-            && liveness.clone().any(|tally| tally.suspended > 0)
-            && liveness.all(|tally| tally.held + tally.violated == 0)
     }
 
     /// True if the result is undecided only because a budget has left seeds out. The seeds that
@@ -170,14 +157,18 @@ impl SweepSummary {
         is_liveness(tally) && tally.suspended > exempt
     }
 
-    /// True if the lack of this property leaves the recovery from random faults unjudged: it is
-    /// always suspended, or no other one was judged. Scripted faults may be meant to suspend it.
+    /// True if the lack of this property leaves a recovery unjudged: no other one was judged, or
+    /// random faults always suspend it. Scripted faults may be meant to suspend a single one.
     fn is_about_recovery(&self, tally: &InvariantTally) -> bool {
+        if self.expect.may_violate.contains(&tally.name) {
+            return false;
+        }
         let mut all = self.invariants.iter().filter(|other| is_liveness(other));
         let is_none_judged = all.all(|other| other.held + other.violated == 0);
-        self.has_random_faults()
-            && !self.expect.may_violate.contains(&tally.name)
-            && (tally.not_exercised == 0 || is_none_judged)
+        if self.has_random_faults() {
+            return is_none_judged || tally.not_exercised == 0;
+        }
+        is_none_judged && self.steps.iter().any(|step| step.kind == RECOVER)
     }
 
     /// True if the runs have a recovery that is no step of the scenario.

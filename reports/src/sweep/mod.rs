@@ -14,7 +14,7 @@ mod summary;
 mod terminal;
 mod text;
 
-pub use annotations::{annotations, markdown};
+pub use annotations::{annotations, markdown, notice};
 pub use chart::chart;
 #[doc(hidden)]
 pub use gaps::Gap;

@@ -514,9 +514,9 @@ test("the search of the gallery reads names, titles and lessons in both language
   await page.goBack();
   assert.deepEqual(await found(), ["vrrp-failover-timing@clean-stop"]);
   await page.goForward();
-  await search("chaos");
+  await search("heartbeat link");
   await press("Enter");
-  await page.waitForSelector("#found code:text-is('vrrp-chaos')");
+  await page.waitForSelector("#found code:text-is('vrrp-heartbeat-link-split-brain')");
 });
 
 test("a player outside its gallery says what it lacks", async () => {

@@ -103,9 +103,7 @@ impl Account {
         if self.skipped.is_empty() {
             return String::new();
         }
-        let text = self.text();
-        let escaped = text.trim_end().replace('%', "%25").replace('\r', "%0D").replace('\n', "%0A");
-        format!("::notice title=skipped input::{escaped}\n")
+        reports::sweep::notice("skipped input", self.text().trim_end())
     }
 }
 

@@ -47,7 +47,8 @@ fn a_selector_without_a_node_has_no_effect() {
 }
 
 #[test]
-fn an_unknown_name_and_a_group_are_refused() {
+fn an_unknown_name_a_client_and_a_group_are_refused() {
+    assert_result(&with_command(&json!("add c1"), &json!({})), "s.json", 2, "`c1` is a client");
     assert_result(&with_command(&json!("remove n4"), &json!({})), "s.json", 2, "`n4`");
     assert_result(&with_command(&json!("remove server"), &json!({})), "s.json", 2, "several nodes");
 }

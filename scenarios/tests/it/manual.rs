@@ -165,6 +165,10 @@ fn the_course_has_each_lesson_once_and_in_the_order_of_the_catalog() {
 
 /// The command with the first three of its seeds.
 fn with_few_seeds(command: &str) -> String {
+    // The tests of the catalog and `.ci/seeds` run the further seeds of the whole catalog.
+    if command.split('#').next().unwrap().trim() == "partitura test" {
+        return "partitura test --seeds 0..1".to_owned();
+    }
     let Some((before, rest)) = command.split_once(" --seeds ") else { return command.to_owned() };
     let (range, after) = rest.split_once(' ').unwrap_or((rest, ""));
     let first: u64 = range.split_once("..").map_or(0, |(first, _)| first.parse().unwrap());

@@ -34,17 +34,12 @@ fn a_short_recovery_has_its_reason_and_a_time_that_suffices() {
 }
 
 #[test]
-fn a_step_whose_recovery_is_never_judged_is_named() {
+fn a_step_whose_recovery_is_never_judged_is_undecided() {
     let mut scenario = orders();
     scenario["chaos"] = json!(null);
     let recover = json!({"nodes": "server", "within": "20ms"});
     scenario["steps"] = json!([{"at": "1s", "do": {"recover": recover}}]);
-    assert_result(
-        &folder_with(&scenario),
-        "test orders.json",
-        0,
-        "`recover` was judged in no seed",
-    );
+    assert_result(&folder_with(&scenario), "test orders.json", 3, "an election can take");
 }
 
 #[test]

@@ -60,9 +60,13 @@ fn is_meant_to_be_unknown(name: &str, file: &AdminFile, names: &Names<'_>) -> bo
     names.expects_reply_to(name) && names.selector(name, &file.bound, &file.path).is_err()
 }
 
-/// Checks that a name or a selector can stand for one node.
+/// Checks that a name or a selector can stand for one server.
 fn check_node(name: &str, file: &AdminFile, names: &Names<'_>) -> Found<()> {
-    if names.node_list.find(name).is_some() {
+    if let Some(id) = names.node_list.find(name) {
+        if names.node_list.node_spec(id).is_client && !names.expects_reply_to(name) {
+            let what = format!("`{name}` is a client, and the command needs a server");
+            return Err(Complaint::new(&file.path, what));
+        }
         return Ok(());
     }
     let is_one = match names.selector(name, &file.bound, &file.path)? {

@@ -1,6 +1,7 @@
 //! The files that a failing test leaves behind.
 
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 
 use reports::Report;
 
@@ -9,6 +10,9 @@ use crate::failure::{Failure, Ready};
 use crate::output::files::Files;
 use crate::run::recorded;
 use crate::sweep::guarded;
+
+/// The failure files that the tests of this process have written.
+static WRITTEN: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 
 /// Writes a failure file, and its figure and page if they can be drawn. Returns its path.
 pub(super) fn write(failure: &Failure, folder: &Path, name: &str) -> Result<PathBuf, Problem> {
@@ -29,8 +33,21 @@ pub(super) fn write(failure: &Failure, folder: &Path, name: &str) -> Result<Path
             }
         }
     }
+    let path = folder.join(format!("{name}.json"));
+    WRITTEN.lock().unwrap_or_else(PoisonError::into_inner).push(path.clone());
     files.write(folder).map_err(|error| unwritable(folder, &error))?;
-    Ok(folder.join(format!("{name}.json")))
+    Ok(path)
+}
+
+pub(super) fn was_written(path: &Path) -> bool {
+    WRITTEN.lock().unwrap_or_else(PoisonError::into_inner).iter().any(|written| written == path)
+}
+
+/// Removes a failure file with its figure and its page. What cannot be removed fails no test.
+pub(super) fn remove(path: &Path) {
+    for extension in ["json", "svg", "html"] {
+        let _ignored = std::fs::remove_file(path.with_extension(extension));
+    }
 }
 
 pub(super) fn unwritable(path: &Path, error: &std::io::Error) -> Problem {

@@ -15,7 +15,7 @@ mod verdict;
 pub use verdict::TestError;
 
 use std::ops::Range;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Once;
 
 use reports::sweep::SweepSummary;
@@ -32,6 +32,8 @@ use inspection::Depth;
 use minimize::Minimizer;
 use verdict::Results;
 
+/// The default folder for failures.
+const OUT: &str = "partitura-out/failures";
 /// The number of seeds that run twice, if the servers are real code.
 const REPEATED_SEEDS: usize = 10;
 /// Contents can take longer to format than a run takes. They are compared in one of so many seeds
@@ -61,7 +63,7 @@ impl Test {
             seeds: 0..20,
             mutant: None,
             randomizes: false,
-            out: PathBuf::from("partitura-out/failures"),
+            out: PathBuf::from(OUT),
             cure: None,
         }
     }
@@ -96,7 +98,8 @@ impl Test {
 
     /// Runs the seeds. For each invariant with an unexpected violation, it minimizes a few seeds
     /// and writes the smallest as a failure file, with its figure (`svg`) and its page (`html`). A
-    /// test that passes writes nothing.
+    /// test that passes writes nothing, and removes the failures of its seeds that an earlier
+    /// process left in the default folder.
     ///
     /// If the variable `PARTITURA_REPLAY` names such a file, the test runs only that one and lists
     /// its last steps, or those that `PARTITURA_SHOW` selects: `120`, `100-140`, `n2` or `all`.
@@ -154,7 +157,12 @@ impl Test {
                 results.add_failure(saved.map_err(with_command));
             }
         }
-        results.verdict()
+        results.verdict()?;
+        // Any other folder may be one of regression tests.
+        if self.out == Path::new(OUT) {
+            self.remove_earlier_failures();
+        }
+        Ok(())
     }
 
     /// Fails if the servers are real code, and one of these seeds has two different runs.

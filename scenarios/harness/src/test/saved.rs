@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use reports::sweep::Judgment;
 use sim_engine::Recording;
 
-use super::files::write;
+use super::files::{remove, was_written, write};
 use super::inspection::{Depth, at_depth, take_disks};
 use super::listing::{Listing, SHOW};
 use super::verdict::{Results, TestError};
@@ -33,6 +33,28 @@ impl Test {
         let mutant = self.mutant.as_ref().map(|mutant| format!("+{mutant}")).unwrap_or_default();
         let path = write(failure, &self.out, &format!("{}{mutant}", failure.name()))?;
         Ok(Saved { text: described(failure, &path)?, path })
+    }
+
+    /// Removes the failure files of this test's seeds, unless this process has written them: one
+    /// test function can expect a failure first, and then a pass.
+    pub(super) fn remove_earlier_failures(&self) {
+        let prefix = format!("{}-", self.scenario.label());
+        for entry in std::fs::read_dir(&self.out).into_iter().flatten().flatten() {
+            let path = entry.path();
+            let is_candidate = entry.file_name().to_string_lossy().starts_with(&prefix)
+                && path.extension().is_some_and(|ending| ending == "json");
+            if !is_candidate || was_written(&path) {
+                continue;
+            }
+            let Ok(failure) = Failure::load(&self.scenario.registry, &path.to_string_lossy())
+            else {
+                continue;
+            };
+            let was_run = failure.seed.parse().is_ok_and(|seed| self.seeds.contains(&seed));
+            if was_run && self.is_own(&failure) {
+                remove(&path);
+            }
+        }
     }
 
     /// The result of the failure file that the environment names, if it is one of this test.

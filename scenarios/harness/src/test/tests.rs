@@ -25,6 +25,15 @@ fn failure_is_saved_with_its_figure_and_replayed() {
     assert!(failures[0].with_extension("svg").is_file(), "{failures:?}");
     Test::regressions(&fake::registry(), &test.out).unwrap();
 
+    // The copy stands for the file of an earlier process.
+    let earlier = failures[0].with_extension("earlier.json");
+    std::fs::copy(&failures[0], &earlier).unwrap();
+    test.clone().seeds(5..6).remove_earlier_failures();
+    votes("failing").remove_earlier_failures();
+    assert!(earlier.exists());
+    test.remove_earlier_failures();
+    assert!(!earlier.exists() && failures[0].exists());
+
     let mut failure = Failure::load(&fake::registry(), &failures[0].to_string_lossy()).unwrap();
     failure.run["steps"] = serde_json::json!([]);
     std::fs::write(&failures[0], failure.text()).unwrap();

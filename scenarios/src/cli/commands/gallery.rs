@@ -18,6 +18,7 @@ use crate::cli::advice;
 use crate::cli::answer::{Answer, io_problem};
 use crate::cli::chart_figure::Charted;
 use crate::cli::commands::run::report_of;
+use crate::cli::course::Purpose;
 use crate::cli::engine::Location;
 use crate::cli::files::Files;
 use crate::cli::glossary::{self, Term};
@@ -53,6 +54,10 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
     crate::cli::account::check_no_folder(&arguments.words)?;
     let mut matching = index::matching(&arguments.words, arguments.family.as_deref())?;
     matching.retain(|found| !found.is_test_case || arguments.words.contains(&found.name));
+    if arguments.words.is_empty() {
+        // One run with random faults shows no point.
+        matching.retain(|found| found.purpose != Purpose::Chaos);
+    }
     if matching.is_empty() {
         let what = "only test cases match, and the gallery draws lessons";
         let hint = "`partitura list --all` has their names; a name selects any".to_owned();

@@ -14,7 +14,7 @@ use serde_json::Value;
 use crate::cli::advice;
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Format, VerifyArguments};
-use crate::cli::{input, output};
+use crate::cli::{input, interrupt, output};
 
 /// The exit code of a program that has a bug.
 const PANICKED: u8 = 101;
@@ -98,12 +98,18 @@ pub(crate) fn answer(arguments: &VerifyArguments) -> Result<Answer, Problem> {
     let pair = Pair { programs: [own, other], arguments };
     match verified(&pair, scenario.label(), systems) {
         Ok(verified) => {
-            let code = if verified.differing.is_empty() { MET } else { UNMET };
+            let is_whole = verified.seeds.run == arguments.seeds.to - arguments.seeds.from;
+            let code = match (verified.differing.is_empty(), is_whole) {
+                (false, _) => UNMET,
+                (true, false) => UNDECIDED,
+                (true, true) => MET,
+            };
+            let notes = if is_whole { String::new() } else { interrupt::NOTE.to_owned() };
             let out = match arguments.format {
                 Format::Json => output::pretty(&verified),
                 Format::Text => text(&verified),
             };
-            Ok(Answer { out, code, ..Answer::default() })
+            Ok(Answer { out, notes, code })
         }
         Err(Stop::Problem(problem)) => Err(problem),
         Err(Stop::Panic(notes)) => Ok(Answer { notes, code: PANICKED, ..Answer::default() }),
@@ -114,8 +120,16 @@ fn verified(pair: &Pair<'_>, scenario: String, systems: Vec<String>) -> Result<V
     let seeds = pair.arguments.seeds;
     let mut differing = Vec::new();
     let mut first = None;
+    let mut run = 0;
+    let workers = interrupt::workers(Some(1));
     for seed in seeds.from..seeds.to {
-        let [ours, theirs] = pair.outcomes(seed, &systems)?;
+        let outcomes = pair.outcomes(seed, &systems);
+        // A terminal sends Ctrl-C to the two programs, too, which then have no outcome.
+        if workers.is_interrupted() {
+            break;
+        }
+        let [ours, theirs] = outcomes?;
+        run += 1;
         let unlike = ours.into_iter().zip(theirs).find(|(ours, theirs)| ours != theirs);
         let Some((ours, theirs)) = unlike else { continue };
         differing.push(seed.to_string());
@@ -134,11 +148,7 @@ fn verified(pair: &Pair<'_>, scenario: String, systems: Vec<String>) -> Result<V
         scenario,
         systems,
         against: pair.arguments.against.as_ref().map(|path| path.display().to_string()),
-        seeds: Seeds {
-            from: seeds.from.to_string(),
-            to: seeds.to.to_string(),
-            run: seeds.to - seeds.from,
-        },
+        seeds: Seeds { from: seeds.from.to_string(), to: seeds.to.to_string(), run },
         differing,
         first,
     })
