@@ -67,11 +67,11 @@ pub use protocol::node::{
     Timer, TimerSetting, TimerSlot, Tone, Topics, Wait, WaitKind,
 };
 #[doc(hidden)]
-pub use protocol::node::{Interception, Interference, Occasion, OccasionKind};
+pub use protocol::node::{HoldUntil, Interception, Interference, Occasion, OccasionKind};
 pub use protocol::{
     EdgeBy, Exemption, InvariantInfo, InvariantKind, MutantClass, MutantInfo, Protocol, Recorded,
     RecordedEdge, RecordedNode, RecordedOption, Replay, SURVIVED, Scale, Setting, SetupError,
-    SetupPart, Spelling, Spellings, Unit, embedding as embed,
+    SetupPart, Spelling, Spellings, Strict, Unit, embedding as embed,
 };
 pub use rate::PerMillion;
 pub use rng::{Rng, RngPurpose};

@@ -79,7 +79,7 @@ fn append_violated(whole: &mut SweepSummary, later: &Violated) {
 }
 
 /// Keeps exemptions sorted by invariant and reason.
-fn append_exempt(whole: &mut SweepSummary, later: &Exempt) {
+pub(super) fn append_exempt(whole: &mut SweepSummary, later: &Exempt) {
     let key = |exempt: &Exempt| (exempt.invariant.clone(), exempt.reason.clone());
     match whole.exempt.binary_search_by_key(&key(later), key) {
         Ok(index) => {

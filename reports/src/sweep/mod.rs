@@ -3,6 +3,7 @@
 mod annotations;
 mod chart;
 mod gaps;
+mod json;
 mod judged;
 mod junit;
 mod known;
@@ -10,6 +11,7 @@ mod merge;
 mod rates;
 #[cfg(test)]
 mod sample;
+mod strictness;
 mod summary;
 mod terminal;
 mod text;

@@ -5,9 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 
-use super::judged::Judged;
 use super::text::Seconds;
 use crate::sweep::text::as_text;
 
@@ -64,7 +63,8 @@ pub struct SweepSummary {
     pub invariants: Vec<InvariantTally>,
     /// How often each fact was emitted, including zeros.
     pub milestones: BTreeMap<String, u64>,
-    /// What random settings may violate, with the seeds whose settings say so.
+    /// What random settings may violate, with the seeds whose settings say so. Read it through
+    /// [`exemptions`](Self::exemptions).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exempt: Vec<Exempt>,
     /// Expected facts that no seed reached.
@@ -87,31 +87,6 @@ pub struct SweepSummary {
     pub digest: String,
     /// Time measurements: the only nondeterministic part.
     pub timing: Timing,
-}
-
-/// A summary as it is written: with the shares and notes that follow from its counts.
-#[derive(Serialize)]
-struct Written<'s> {
-    #[serde(flatten, serialize_with = "SweepSummary::serialize")]
-    counts: &'s SweepSummary,
-    judged: BTreeMap<&'s str, Judged>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    notes: Vec<String>,
-}
-
-impl Serialize for SweepSummary {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let judged = self.invariants.iter().map(|tally| (tally.name.as_str(), self.judged(tally)));
-        Written { counts: self, judged: judged.collect(), notes: self.notes() }
-            .serialize(serializer)
-    }
-}
-
-impl<'de> Deserialize<'de> for SweepSummary {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        // The derived function: `remote = "Self"` makes it an inherent one.
-        Self::deserialize(deserializer)
-    }
 }
 
 /// Whether an expectation is met, from the worst to the best.

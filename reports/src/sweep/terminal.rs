@@ -129,7 +129,7 @@ fn numbers(out: &mut String, sweep: &SweepSummary) {
         let seeds = count(fault.seeds, "seed");
         format!("{}: {} injected, effective in {seeds}", fault.kind, fault.injected)
     });
-    let exempt = sweep.exempt.iter().map(|exempt| {
+    let exempt = sweep.exemptions().map(|exempt| {
         let Exempt { invariant, reason, seeds, violated } = exempt;
         format!("`{invariant}` in {}, violated in {violated}: {reason}", count(*seeds, "seed"))
     });
@@ -154,6 +154,7 @@ fn numbers(out: &mut String, sweep: &SweepSummary) {
     for (name, text) in [
         ("faults", faults.collect::<Vec<_>>().join("; ")),
         ("exempt", exempt.collect::<Vec<_>>().join("; ")),
+        ("excused", sweep.strictness()),
         (
             "operations",
             format!(

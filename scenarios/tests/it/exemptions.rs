@@ -33,6 +33,8 @@ fn a_known_limit_is_accepted_only_on_request() {
         run["expect"]["exemptions"] = json!(true);
         let sweep = format!("sweep s.json --seeds {seed}..{}", seed + 1);
         assert_result(folder.file("s.json", &run.to_string()), &sweep, 0, source);
+        assert_result(&folder, &sweep, 0, "excused in 1 of 1 seed (100 %)");
+        assert_result(&folder, &format!("{sweep} --format json"), 0, r#""excused_seeds": 1"#);
     }
 }
 

@@ -50,6 +50,7 @@ mod jepsen_verdicts;
 mod keepalived;
 mod lang;
 mod lang_commands;
+mod late_messages;
 mod lesson_results;
 mod lessons;
 mod manual;

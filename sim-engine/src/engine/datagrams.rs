@@ -83,7 +83,7 @@ impl<N: Node> Simulation<N> {
                 let event = self.next_id();
                 self.record(event, from, Some(id), |_| EventKind::Held { message: id, to });
                 match self.mail.put(envelope) {
-                    Some(index) => self.mail.hold(index),
+                    Some(index) => self.hold_message(index),
                     None => self.stop_at_mail_limit(),
                 }
             }

@@ -7,7 +7,7 @@ mod random;
 mod recorded;
 mod spelling;
 
-pub use random::{Exemption, SURVIVED, Setting};
+pub use random::{Exemption, SURVIVED, Setting, Strict};
 pub use recorded::{EdgeBy, Recorded, RecordedEdge, RecordedNode, RecordedOption, Replay, Scale};
 pub use spelling::{Spelling, Spellings, Unit};
 
@@ -65,6 +65,8 @@ pub trait Protocol {
     const KEEPS_ADDRESSES: bool = false;
     /// The kinds of random faults that it is meant to survive.
     const SURVIVES: &'static [&'static str] = SURVIVED;
+    /// The conditions under which it promises everything. Without any, no seed is strict.
+    const STRICT: &'static [Strict] = &[];
 
     /// Creates the invariants for a run.
     fn invariants() -> Vec<Box<dyn Invariant<Self::Node>>>;

@@ -32,6 +32,69 @@ pub struct Exemption {
     pub reason: &'static str,
 }
 
+/// Settings, commands and faults under which a system promises everything. `--randomize` draws
+/// only these in a fifth of its seeds, and accepts no exemption there.
+///
+/// ```
+/// use sim_engine::Strict;
+///
+/// const SYNCED: Strict =
+///     Strict::under(&["crash", "partition"]).with_fields(&[("config.fsync", "always")]);
+/// assert!(SYNCED.commands.is_some_and(<[_]>::is_empty));
+/// ```
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Strict {
+    /// The kinds of faults; `None` for all that the protocol survives.
+    pub faults: Option<&'static [&'static str]>,
+    /// The commands; `None` for the commands and incidents of the protocol.
+    pub commands: Option<&'static [&'static str]>,
+    /// Fields of the scenario with their values. `config.NAME` is a setting of the system, and
+    /// `role.ROLE.NAME` one of all nodes with that role. `{replicas}` stands for the number of
+    /// servers less one.
+    pub fields: &'static [(&'static str, &'static str)],
+    /// The invariants that hold here, although scenarios with other faults may violate them.
+    pub promises: &'static [&'static str],
+    /// Whether faults keep to the pace and the limits of `chaos`: none reacts to an event.
+    pub is_calm: bool,
+}
+
+impl Strict {
+    /// All faults and commands, and all settings for which
+    /// [`Protocol::exemptions`](crate::Protocol::exemptions) is empty.
+    pub const ANY_FAULT: Self =
+        Self { faults: None, commands: None, fields: &[], promises: &[], is_calm: false };
+
+    /// Only these kinds of faults, and no commands.
+    pub const fn under(faults: &'static [&'static str]) -> Self {
+        Self { faults: Some(faults), commands: Some(&[]), ..Self::ANY_FAULT }
+    }
+
+    /// The same with these commands.
+    #[must_use]
+    pub const fn with_commands(self, commands: &'static [&'static str]) -> Self {
+        Self { commands: Some(commands), ..self }
+    }
+
+    /// The same with these fields.
+    #[must_use]
+    pub const fn with_fields(self, fields: &'static [(&'static str, &'static str)]) -> Self {
+        Self { fields, ..self }
+    }
+
+    /// The same, where these invariants hold, too.
+    #[must_use]
+    pub const fn promising(self, promises: &'static [&'static str]) -> Self {
+        Self { promises, ..self }
+    }
+
+    /// The same, with only the faults of `chaos`.
+    #[must_use]
+    pub const fn calm(self) -> Self {
+        Self { is_calm: true, ..self }
+    }
+}
+
 /// The kinds of random faults that a protocol survives unless it says otherwise: all but disks that
 /// lose synced data.
 pub const SURVIVED: &[&str] = &[

@@ -9,6 +9,7 @@ mod progress;
 mod recovery;
 mod regular;
 mod replicated;
+mod success;
 mod survivors;
 
 pub use copyable::copyable;
@@ -28,4 +29,5 @@ pub use replicated::{
     Durability, ElectionSafety, LeaderCompleteness, Milestone, Replicated, ReplicatedService,
     StateMachineSafety,
 };
+pub use success::{OPERATIONS_SUCCEED, OperationsSucceed, keys_of};
 pub use survivors::{DISKLESS_FAULTS, unsettled};

@@ -5,9 +5,10 @@ use std::marker::PhantomData;
 
 use sim_engine::{
     Duration, Ended, Ending, Instant, Invariant, InvariantInfo, InvariantKind, Look, Node, NodeId,
-    Phase, Reads, Recovery, Violation,
+    OperationRecord, Phase, Reads, Recovery, Violation,
 };
 
+use super::success::has_condition;
 use crate::service::{Service, ServiceNode};
 
 /// A node type whose protocol makes progress under certain conditions. A [`Service`] implements
@@ -21,6 +22,16 @@ pub trait Recovers: Node {
 
     /// Returns the reason why progress is not guaranteed, if there is one.
     fn suspension(recovery: &Recovery<'_, Self>) -> Option<String>;
+
+    /// Returns the time after the faults from which on operations succeed.
+    fn settling_time(recovery: &Recovery<'_, Self>) -> Duration {
+        reply_limit(recovery)
+    }
+
+    /// Returns `true` if an operation can fail for this reason in a system without faults.
+    fn may_fail(_recovery: &Recovery<'_, Self>, record: &OperationRecord, _reason: &str) -> bool {
+        has_condition(&record.operation)
+    }
 }
 
 /// Implements [`Recovers`] for the [`ServiceNode`] of a service, which only this crate can do.
@@ -32,6 +43,20 @@ pub trait RecoveringService: Service {
 
     /// See [`Recovers::suspension`].
     fn suspension(recovery: &Recovery<'_, ServiceNode<Self>>) -> Option<String>;
+
+    /// See [`Recovers::settling_time`].
+    fn settling_time(recovery: &Recovery<'_, ServiceNode<Self>>) -> Duration {
+        reply_limit(recovery)
+    }
+
+    /// See [`Recovers::may_fail`].
+    fn may_fail(
+        _recovery: &Recovery<'_, ServiceNode<Self>>,
+        record: &OperationRecord,
+        _reason: &str,
+    ) -> bool {
+        has_condition(&record.operation)
+    }
 }
 
 impl<S: RecoveringService> Recovers for ServiceNode<S> {
@@ -41,6 +66,14 @@ impl<S: RecoveringService> Recovers for ServiceNode<S> {
 
     fn suspension(recovery: &Recovery<'_, Self>) -> Option<String> {
         S::suspension(recovery)
+    }
+
+    fn settling_time(recovery: &Recovery<'_, Self>) -> Duration {
+        S::settling_time(recovery)
+    }
+
+    fn may_fail(recovery: &Recovery<'_, Self>, record: &OperationRecord, reason: &str) -> bool {
+        S::may_fail(recovery, record, reason)
     }
 }
 
@@ -178,30 +211,7 @@ impl<N: Recovers> Invariant<N> for RequestsAnswered<N> {
         if !self.watch.is_due(recovery) {
             return Ok(());
         }
-        let since = recovery.window.since;
-        let until = recovery.window.until;
-        let most = reply_limit(recovery);
-        let mut waited = vec![None; recovery.node_list().len()];
-        for record in &recovery.history.operations {
-            let end = record.ended.as_ref().map_or(until, |ended| ended.at);
-            if end <= since {
-                continue;
-            }
-            let length = waited[record.client.index()].unwrap_or(Duration::ZERO)
-                + end.since(record.invoked_at.max(since));
-            waited[record.client.index()] = Some(length);
-            if length >= most {
-                let client = recovery.node_list().name(record.client);
-                let why = format!("{client} has waited for a reply for {length}");
-                return Err(Violation::new(why, [record.invoked, recovery.event]));
-            }
-            let is_known = |ended: &Ended| !matches!(ended.ending, Ending::Unknown(_));
-            if record.ended.as_ref().is_some_and(is_known) {
-                waited[record.client.index()] = Some(Duration::ZERO);
-            }
-        }
-        let active_clients = waited.iter().flatten().count();
-        self.exercised += u64::try_from(active_clients).unwrap_or(u64::MAX);
+        self.exercised += check_waits(recovery)?;
         Ok(())
     }
 
@@ -212,4 +222,32 @@ impl<N: Recovers> Invariant<N> for RequestsAnswered<N> {
     fn exercised(&self) -> u64 {
         self.exercised
     }
+}
+
+/// Checks that no client has waited too long. Returns the number of clients with operations.
+pub(super) fn check_waits<N: Node>(recovery: &Recovery<'_, N>) -> Result<u64, Violation> {
+    let since = recovery.window.since;
+    let until = recovery.window.until;
+    let most = reply_limit(recovery);
+    let mut waited = vec![None; recovery.node_list().len()];
+    for record in &recovery.history.operations {
+        let end = record.ended.as_ref().map_or(until, |ended| ended.at);
+        if end <= since {
+            continue;
+        }
+        let length = waited[record.client.index()].unwrap_or(Duration::ZERO)
+            + end.since(record.invoked_at.max(since));
+        waited[record.client.index()] = Some(length);
+        if length >= most {
+            let client = recovery.node_list().name(record.client);
+            let why = format!("{client} has waited for a reply for {length}");
+            return Err(Violation::new(why, [record.invoked, recovery.event]));
+        }
+        let is_known = |ended: &Ended| !matches!(ended.ending, Ending::Unknown(_));
+        if record.ended.as_ref().is_some_and(is_known) {
+            waited[record.client.index()] = Some(Duration::ZERO);
+        }
+    }
+    let active_clients = waited.iter().flatten().count();
+    Ok(u64::try_from(active_clients).unwrap_or(u64::MAX))
 }

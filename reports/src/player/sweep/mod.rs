@@ -122,10 +122,10 @@ fn section(
 /// What the sweep does not check: exempt invariants, and facts that no node emitted.
 fn gaps(sweep: &SweepSummary) -> Vec<String> {
     let mut parts = Vec::new();
-    if !sweep.exempt.is_empty() {
+    if sweep.exemptions().next().is_some() {
         parts.push(subheading("Violations that random settings allow"));
     }
-    for Exempt { invariant, reason, seeds, violated } in &sweep.exempt {
+    for Exempt { invariant, reason, seeds, violated } in sweep.exemptions() {
         let seeds = count(*seeds, "seed");
         parts.push(paragraph(&format!(
             "`{invariant}`, violated in {violated} of {seeds}: {reason}"

@@ -40,6 +40,12 @@ pub(super) fn check_step(step: &StepFile, end: Duration, systems: &[&str], path:
             return Err(Complaint::new(&path.key("min"), "`min` must be greater than 0"));
         }
     }
+    if let ActionFile::Drop(choose) | ActionFile::Deliver(choose) = &step.action
+        && choose.until.is_some()
+    {
+        let path = path.key("do").key(step.action.kind()).key("until");
+        return Err(Complaint::new(&path, "only `hold` has the field `until`"));
+    }
     if let ActionFile::Intercept { with, .. } = step.action {
         check_interception(step, with, path)?;
     }

@@ -316,6 +316,9 @@ pub struct ChooseFile {
     /// The number of messages after which the filter ends; unlimited if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub count: Option<u32>,
+    /// Only for `hold`: the change of a node that releases each message without a step.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<sim_engine::HoldUntil>,
 }
 
 /// Held messages that are delivered or dropped.

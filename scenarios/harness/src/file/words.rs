@@ -76,7 +76,12 @@ pub fn action(action: &ActionFile) -> String {
         ActionFile::Admin { node, command } => format!("{node}: admin command {command}"),
         ActionFile::Hold(choose) | ActionFile::Drop(choose) | ActionFile::Deliver(choose) => {
             let what = chosen(choose.count, choose.kind.as_deref());
-            format!("{kind} {what}{}", ends(choose.from.clone(), choose.to.clone()))
+            let until = match choose.until {
+                Some(sim_engine::HoldUntil::Return) => " until the receiver has its role again",
+                Some(_) => " until the sender or the receiver changes",
+                None => "",
+            };
+            format!("{kind} {what}{}{until}", ends(choose.from.clone(), choose.to.clone()))
         }
         ActionFile::Release(choose) => {
             let what = chosen(choose.count, choose.kind.as_deref());

@@ -25,6 +25,7 @@ impl Entry {
             commands: P::COMMANDS,
             survives: P::SURVIVES,
             incidents: P::INCIDENTS,
+            strict: P::STRICT,
             spellings: P::SPELLINGS,
             build: build::<P>,
             words: None,

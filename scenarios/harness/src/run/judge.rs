@@ -79,14 +79,19 @@ impl Expectation {
     }
 
     /// The expectation for random settings: no violation but those that they or the scenario allow.
-    pub(crate) fn with_random_settings(mut self, exemptions: &[Exemption]) -> Self {
+    pub(crate) fn with_random_settings(
+        mut self,
+        exemptions: &[Exemption],
+        strict: Option<&sim_engine::Strict>,
+    ) -> Self {
         let expect = self.expect;
         let exempt = exemptions.iter().map(|exempt| exempt.invariant.to_owned());
         let allowed = expect.violates.into_iter().chain(expect.may_violate).chain(exempt);
+        let promises = strict.map_or(&[][..], |strict| strict.promises);
         self.expect = ExpectFile {
-            may_violate: allowed.collect(),
+            may_violate: allowed.filter(|name| !promises.contains(&name.as_str())).collect(),
             never: expect.never,
-            exemptions: true,
+            exemptions: strict.is_none(),
             ..ExpectFile::default()
         };
         self.lines.iter_mut().for_each(|line| line.may_miss = true);

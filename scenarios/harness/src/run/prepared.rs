@@ -55,6 +55,8 @@ pub struct Prepared {
     pub(crate) incident: Incident,
     /// Why random settings guarantee no progress, if they do not.
     pub(crate) no_progress: Option<&'static str>,
+    /// The conditions of a strict seed.
+    pub(crate) strict: Option<&'static sim_engine::Strict>,
     /// The file, with the variant and the changes applied.
     pub(super) value: Value,
     /// What the caption of each step is about.
@@ -134,6 +136,7 @@ pub fn prepare(
         has_clients,
         incident,
         no_progress: None,
+        strict: None,
         value: scenario.value().clone(),
         subjects,
         figure: lesson,

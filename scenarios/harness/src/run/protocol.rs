@@ -217,6 +217,9 @@ pub struct Entry {
     /// Lists of actions for a few random runs.
     #[doc(hidden)]
     pub incidents: &'static [&'static str],
+    /// The conditions under which it promises everything.
+    #[doc(hidden)]
+    pub strict: &'static [sim_engine::Strict],
     /// The options of the real system.
     #[doc(hidden)]
     pub spellings: sim_engine::Spellings,

@@ -77,6 +77,11 @@ pub(crate) fn add_node_steps<R>(file: &ScenarioFile, lines: &[Line], nodes: &mut
         if let Some(before) = step.before {
             nodes.waits_end.insert(index, Instant::ZERO + before);
         }
+        if let ActionFile::Hold(choose) = &step.action
+            && let Some(until) = choose.until
+        {
+            nodes.holds_until.insert(index, until);
+        }
         if let ActionFile::Shorten { timer, min, max } = &step.action {
             nodes.shorten_at_step(index, timer.clone(), Span { min: *min, max: *max });
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use reports::sweep::{Expected, Operations, Seconds};
 use serde::{Deserialize, Serialize};
-use sim_engine::{Exemption, FaultCount, Instant, Outcome, Recording, Status, Stopped};
+use sim_engine::{Exemption, FaultCount, Instant, Outcome, Recording, Status, Stopped, Strict};
 
 use super::panics::catch;
 use crate::run::{Prepared, run_with_deviations};
@@ -64,6 +64,8 @@ pub(crate) struct Ended {
     pub(crate) steps_in_vain: Vec<u32>,
     /// What its random settings may violate, and its exempt violations.
     pub(crate) exempt: Vec<Exemption>,
+    /// The conditions of a strict seed.
+    pub(crate) strict: Option<&'static Strict>,
 }
 
 /// A violation in a run.
@@ -86,6 +88,7 @@ pub(crate) fn run_seed(prepared: &Prepared, seed: u64) -> SeedResult {
         let deviations = deviations.into_iter();
         Ended {
             exempt: prepared.expectation.exemptions(outcome),
+            strict: prepared.strict,
             deviations: deviations
                 .map(|unmet| Breach { invariant: unmet.field, at, why: unmet.why, limit: None })
                 .collect(),
@@ -126,6 +129,7 @@ impl From<&Outcome> for Ended {
             steps_in_vain: [&outcome.steps_not_executed[..], &outcome.steps_without_effect]
                 .concat(),
             exempt: Vec::new(),
+            strict: None,
         }
     }
 }
@@ -147,8 +151,7 @@ impl Ended {
         let with = |status| {
             self.invariants.iter().filter(move |it| it.1 == status).map(|it| it.0.to_owned())
         };
-        let violated =
-            with(Status::Violated).filter(|it| !is_allowed(expect, it) && !self.is_exempt(it));
+        let violated = with(Status::Violated).filter(|it| !self.may_violate(expect, it));
         let emitted = expect.never.iter().filter(|it| self.milestones.contains_key(it.as_str()));
         let any = |reason, names: Vec<String>| (!names.is_empty()).then_some((reason, names));
         let deviations = self.deviations.iter().map(|breach| breach.invariant.to_owned());
@@ -172,6 +175,12 @@ impl Ended {
             }
         }
         self.exempt.extend(exempt);
+    }
+
+    /// True if the scenario or the settings of the seed allow a violation of an invariant.
+    pub(crate) fn may_violate(&self, expect: &Expected, invariant: &str) -> bool {
+        let is_promised = self.strict.is_some_and(|strict| strict.promises.contains(&invariant));
+        (is_allowed(expect, invariant) && !is_promised) || self.is_exempt(invariant)
     }
 
     /// True if the random settings of the seed may violate an invariant.

@@ -151,12 +151,13 @@ fn of_seed(
     let breaches = ended.violation.iter().chain(&ended.deviations);
     one.violated = breaches
         .map(|breach| {
-            let is_expected =
-                is_allowed(&empty.expect, breach.invariant) || ended.is_exempt(breach.invariant);
+            let is_expected = ended.may_violate(&empty.expect, breach.invariant);
             violated(breach, is_expected, seed, &command)
         })
         .collect();
     one.exempt = exempt(ended);
+    let is_excused = one.exempt.iter().any(|exempt| exempt.violated > 0);
+    one.add_strict_and_excused(u64::from(ended.strict.is_some()), u64::from(is_excused));
     one.milestones.extend(ended.milestones.iter().map(|(name, n)| ((*name).to_owned(), *n)));
     add_faults(&mut one, ended);
     one.operations = ended.operations;

@@ -101,7 +101,7 @@ impl<N: Node> Simulation<N> {
     /// Holds a message for the schedule.
     fn hold(&mut self, mail: u32) {
         let Some((from, to, id)) = self.mail.peek(mail) else { return };
-        self.mail.hold(mail);
+        self.hold_message(mail);
         let event = self.next_id();
         self.record(event, from, Some(id), |_| EventKind::Held { message: id, to });
     }

@@ -22,6 +22,10 @@ pub(crate) struct DiskConditions {
     open: Vec<ActiveCondition>,
     /// The running sync is slow, but that has made no difference yet.
     is_slow_unnoticed: bool,
+    /// When the last fault ended.
+    pub(super) last_ended: Option<Instant>,
+    /// When it last refused a write or failed a sync.
+    pub(super) last_error: Option<Instant>,
 }
 
 /// A fault that is active.
@@ -133,7 +137,13 @@ impl<N: Node> Simulation<N> {
         let seed = self.seed;
         let new = || {
             let rng = Rng::new(seed, RngPurpose::Damage, id.number());
-            Box::new(DiskConditions { rng, open: Vec::new(), is_slow_unnoticed: false })
+            Box::new(DiskConditions {
+                rng,
+                open: Vec::new(),
+                is_slow_unnoticed: false,
+                last_ended: None,
+                last_error: None,
+            })
         };
         let host = &mut self.hosts[id.index()];
         host.condition.get_or_insert_with(new).open.push(open);
@@ -157,6 +167,9 @@ impl<N: Node> Simulation<N> {
             .into_iter()
             .partition(|open| fits(open.began, open.condition));
         condition.open = open;
+        if !ended.is_empty() {
+            condition.last_ended = Some(self.now);
+        }
         let mut n = 0;
         for ActiveCondition { condition, began, .. } in ended {
             self.meter.note_change(self.now);
@@ -239,12 +252,20 @@ impl<N: Node> Simulation<N> {
             self.plan.injected_faults.record_effect("full-disk");
         }
         host.disk.refuse(is_required);
-        self.node_list.disk_errors.insert(id);
         if !was_refusing {
             host.refused_at = self.now;
             self.queue.push(self.now, Kind::Disk, u32::from(id.number()));
         }
+        self.note_disk_error(id);
         true
+    }
+
+    /// Records for invariants that a disk has refused a write or failed a sync.
+    pub(super) fn note_disk_error(&mut self, id: NodeId) {
+        self.node_list.disk_errors.insert(id);
+        if let Some(condition) = &mut self.hosts[id.index()].condition {
+            condition.last_error = Some(self.now);
+        }
     }
 
     /// Notifies the node of a write that was refused at this time.
@@ -288,6 +309,7 @@ impl<N: Node> Simulation<N> {
         if death == CrashCause::Machine {
             self.node_list.powered_off.insert(id);
             if self.hosts[id.index()].disk.has_ignored_a_sync() {
+                self.node_list.lying_disks.insert(id);
                 self.invariants.note_disk_loss(id, "synced writes", &self.node_list);
             }
         }

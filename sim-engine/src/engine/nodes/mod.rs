@@ -120,6 +120,7 @@ impl<N: Node> Rare<N> {
                 .or(self.processor.fault_ended),
             waiting_since: self.processor.waiting_since(),
             last_clock_fault: has_clock_fault.then_some(now).or(self.clock_fault_ended),
+            ..MachineTimes::faultless(now)
         }
     }
 }
@@ -148,10 +149,14 @@ impl<N: Node> Nodes<N> for Vec<Host<N>> {
     }
 
     fn machine(&self, id: NodeId, now: Instant) -> MachineTimes {
-        self[id.index()]
-            .rare
-            .as_ref()
-            .map_or(MachineTimes::faultless(now), |rare| rare.machine(now))
+        let host = &self[id.index()];
+        let mut machine =
+            host.rare.as_ref().map_or(MachineTimes::faultless(now), |rare| rare.machine(now));
+        if let Some(disk) = &host.condition {
+            machine.last_disk_fault = if disk.is_over() { disk.last_ended } else { Some(now) };
+            machine.last_disk_error = disk.last_error;
+        }
+        machine
     }
 }
 

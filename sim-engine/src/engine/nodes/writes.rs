@@ -132,7 +132,7 @@ impl<N: Node> Simulation<N> {
 
     fn record_failed_sync(&mut self, id: NodeId, event: EventId) {
         let writes_lost = self.hosts[id.index()].disk.fail_sync();
-        self.node_list.disk_errors.insert(id);
+        self.note_disk_error(id);
         self.count(id, code::DISK_FAILED);
         self.record(event, id, None, |_| EventKind::DiskFailed { writes_lost });
     }

@@ -223,6 +223,7 @@ impl<N: Node> Simulation<N> {
         if before.is_none_or(|before| before.role != standing.role) {
             self.match_role(id, standing.role);
         }
+        self.release_late_messages(id);
     }
 
     fn leaders_changed(&mut self) {

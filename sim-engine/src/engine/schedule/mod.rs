@@ -8,6 +8,7 @@ mod conditions;
 mod faults;
 mod interceptions;
 mod lasting;
+mod late;
 mod matches;
 mod network_faults;
 mod recovery;
@@ -32,6 +33,7 @@ use conditions::WaitingSteps;
 use faults::InjectedFaults;
 use interceptions::Interceptions;
 use lasting::Lasting;
+use late::LateMessages;
 pub(super) use watch::CrashPoint;
 
 /// The progress of the schedule.
@@ -49,6 +51,7 @@ pub(super) struct Plan<A> {
     pub(super) injected_faults: InjectedFaults,
     pub(super) interceptions: Interceptions,
     pub(super) lasting: Lasting,
+    late: LateMessages,
     /// The recovery window, if faults have ended.
     pub(super) recovery: Option<Window>,
     /// The limits of the steps that were executed.
@@ -67,6 +70,7 @@ impl<A> Plan<A> {
             injected_faults: InjectedFaults::default(),
             interceptions: Interceptions::default(),
             lasting: Lasting::default(),
+            late: LateMessages::default(),
             recovery: None,
             timer_limits: Vec::new(),
             steps,
@@ -146,6 +150,7 @@ impl<N: Node> Simulation<N> {
             self.shorten_timers(limit, event);
         }
         let changed = if is_complete { self.apply_action(&step.action, event) } else { 0 };
+        self.note_late_hold(step_index);
         if (changed == 0 || no_node_is_bound)
             && !step.may_miss
             && !self.plan.idle.contains(&step_index)
@@ -285,6 +290,7 @@ impl<N: Node> Simulation<N> {
             let from = from.as_deref();
             let to = to.as_deref();
             n += self.network.end_holds(kind, from, to);
+            self.end_late_holds();
         }
         n
     }

@@ -1,9 +1,9 @@
-//! What has happened to the processor and the clocks of a node, as invariants see it.
+//! What has happened to the processor, the clocks and the disk of a node, as invariants see it.
 
 use crate::time::Instant;
 
-/// The processor and the clocks of a node, or of the host of an embedded node. An invariant finds
-/// here whether a fault that excuses a violation has really happened.
+/// The processor, the clocks and the disk of a node, or of the host of an embedded node. An
+/// invariant finds here whether a fault that excuses a violation has really happened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MachineTimes {
@@ -16,6 +16,8 @@ pub struct MachineTimes {
     pub(crate) last_stalled: Option<Instant>,
     pub(crate) waiting_since: Option<Instant>,
     pub(crate) last_clock_fault: Option<Instant>,
+    pub(crate) last_disk_fault: Option<Instant>,
+    pub(crate) last_disk_error: Option<Instant>,
 }
 
 impl MachineTimes {
@@ -28,6 +30,8 @@ impl MachineTimes {
             last_stalled: None,
             waiting_since: None,
             last_clock_fault: None,
+            last_disk_fault: None,
+            last_disk_error: None,
         }
     }
 
@@ -45,5 +49,20 @@ impl MachineTimes {
     /// Returns `true` if a clock had an offset or drifted at `since` or later.
     pub fn had_clock_fault(&self, since: Instant) -> bool {
         self.last_clock_fault.is_some_and(|last| since <= last)
+    }
+
+    /// Returns `true` if the disk was slow, full or otherwise impaired at `since` or later.
+    pub fn had_disk_fault(&self, since: Instant) -> bool {
+        self.last_disk_fault.is_some_and(|last| since <= last)
+    }
+
+    /// Returns `true` if the disk refused a write or failed a sync at `since` or later.
+    pub fn had_disk_error(&self, since: Instant) -> bool {
+        self.last_disk_error.is_some_and(|last| since <= last)
+    }
+
+    /// Returns `true` if the processor, a clock or the disk had a fault at `since` or later.
+    pub fn had_fault(&self, since: Instant) -> bool {
+        self.was_stalled(since) || self.had_clock_fault(since) || self.had_disk_fault(since)
     }
 }

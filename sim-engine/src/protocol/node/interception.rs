@@ -150,3 +150,14 @@ pub enum OccasionKind {
         is_independent: bool,
     },
 }
+
+/// The change that releases a held message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema, Serialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum HoldUntil {
+    /// Its sender or its receiver has another role, term or incarnation.
+    Change,
+    /// Its receiver has the same role again, in another term or incarnation.
+    Return,
+}

@@ -33,7 +33,7 @@ pub use effects::{Effect, Effects, Force, Released};
 pub use evidence::Evidence;
 pub use history::{Ended, History, InitialWrite, OperationCounts, OperationRecord};
 pub(crate) use interception::Input;
-pub use interception::{Interception, Interference, Occasion, OccasionKind};
+pub use interception::{HoldUntil, Interception, Interference, Occasion, OccasionKind};
 pub(crate) use internals::Internals;
 pub use internals::TimerSetting;
 pub use led_shards::LedShards;

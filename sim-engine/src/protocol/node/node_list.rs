@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::Span;
 use super::declared::Declared;
-use super::interception::Interception;
+use super::interception::{HoldUntil, Interception};
 use super::internals::Internals;
 use super::outage::Shards;
 use crate::id::NodeId;
@@ -46,6 +46,9 @@ pub struct NodeList<R> {
     /// The times at which steps stop waiting for their conditions, by step.
     #[doc(hidden)]
     pub waits_end: BTreeMap<u32, Instant>,
+    /// The steps `hold` that end by themselves.
+    #[doc(hidden)]
+    pub holds_until: BTreeMap<u32, HoldUntil>,
     /// The steps that shorten timers. They are here for the same reason.
     pub(crate) timer_limits: Vec<TimerLimit>,
     /// If present, a recording of everything has only an outline after its first events, except in
@@ -67,6 +70,8 @@ pub struct NodeList<R> {
     pub(crate) wipes: BTreeMap<NodeId, u32>,
     /// The nodes whose disks have refused a write or failed a sync.
     pub(crate) disk_errors: BTreeSet<NodeId>,
+    /// The nodes that have lost writes which their disks had reported as synced.
+    pub(crate) lying_disks: BTreeSet<NodeId>,
     /// The nodes that are down, and whose kernels have no writes either.
     pub(crate) powered_off: BTreeSet<NodeId>,
     /// The nodes that do not start with the run.
@@ -144,6 +149,7 @@ impl<R> NodeList<R> {
             notes: None,
             moving_steps: Vec::new(),
             waits_end: BTreeMap::new(),
+            holds_until: BTreeMap::new(),
             timer_limits: Vec::new(),
             detailed: None,
             interceptions: Vec::new(),
@@ -152,6 +158,7 @@ impl<R> NodeList<R> {
             addresses: BTreeMap::new(),
             wipes: BTreeMap::new(),
             disk_errors: BTreeSet::new(),
+            lying_disks: BTreeSet::new(),
             powered_off: BTreeSet::new(),
             late: BTreeSet::new(),
         }
@@ -173,6 +180,12 @@ impl<R> NodeList<R> {
     /// invariants: the node can crash before it is notified.
     pub fn had_disk_error(&self, id: NodeId) -> bool {
         self.disk_errors.contains(&id)
+    }
+
+    /// Returns `true` if a node has lost synced writes, by a wipe or because its disk ignored a
+    /// sync.
+    pub fn has_lost_synced_writes(&self, id: NodeId) -> bool {
+        self.wipes(id) > 0 || self.lying_disks.contains(&id)
     }
 
     /// Returns `true` if a node is down after a power failure or a wipe. It then has only its

@@ -19,8 +19,11 @@ impl Draw<'_> {
     /// The faults of `chaos`: a quarter of the kinds, and those of the drawn steps.
     pub(super) fn random_faults(&mut self) {
         let of_steps = std::mem::take(&mut self.kinds);
-        let mut kinds: Vec<&str> = self.entry.survives.to_vec();
+        let mut kinds: Vec<&str> = self.survives.to_vec();
         kinds.retain(|kind| self.is(25) || of_steps.contains(kind));
+        if kinds.is_empty() && self.is_restricted() {
+            kinds.extend(self.pick(self.survives));
+        }
         if !kinds.is_empty() {
             self.change("chaos.kinds", json!(kinds));
         }
@@ -61,7 +64,8 @@ impl Draw<'_> {
     /// must the others make progress on their own.
     pub(super) fn lasting_failure(&mut self, servers: &[String]) {
         let (from, until) = self.window();
-        if self.chaos.core.is_some() || servers.len() < 3 || until == 0 || !self.is(10) {
+        let has_core = self.chaos.core.is_some() || self.is_fixed("chaos.core");
+        if has_core || servers.len() < 3 || until == 0 || !self.is(10) {
             return;
         }
         if self.is(50) && self.may_inject(&["cut"]) {

@@ -13,7 +13,7 @@ const PAUSE: u64 = 50;
 impl Draw<'_> {
     /// Adds the steps of an incident of the protocol, if the seed has one.
     pub(super) fn incident(&mut self, servers: &[String]) -> Option<()> {
-        if self.entry.incidents.is_empty() || !self.is(PERCENT) {
+        if self.entry.incidents.is_empty() || self.is_restricted() || !self.is(PERCENT) {
             return None;
         }
         let text = self.pick(self.entry.incidents)?.replace("{target}", self.pick(servers)?);
@@ -28,7 +28,9 @@ impl Draw<'_> {
 
     /// Gives a group of nodes another value of one setting, if the protocol allows that.
     pub(super) fn own_setting(&mut self, group: &Value, path: &str) -> Option<()> {
-        self.entry.spellings.has_node_settings.then_some(())?;
+        if !self.entry.spellings.has_node_settings || self.strict.is_some() {
+            return None;
+        }
         let kind = group["role"].as_object()?.keys().next().filter(|_| self.is(PERCENT))?;
         let setting = self.pick(self.entry.settings)?;
         let text = self.pick(setting.values)?;

@@ -7,18 +7,20 @@
 //!
 //! `recovery.rs` sets the recovery, and turns delays that allow no progress into a fault that ends
 //! before it. `Protocol::exemptions` declares what settings give up; `Violation::exempt_if` marks a
-//! single violation whose cause is a known limit of the real system.
+//! single violation whose cause is a known limit of the real system. `strict.rs` has the seeds
+//! in which neither applies.
 
 mod faults;
 mod incidents;
 mod reactions;
 mod recovery;
 mod steps;
+mod strict;
 mod variant;
 mod workload;
 
 use serde_json::{Value, json};
-use sim_engine::{Rng, RngPurpose};
+use sim_engine::{Rng, RngPurpose, Strict};
 
 use super::incident::Incident;
 use super::prepared::{Prepared, prepare};
@@ -29,6 +31,8 @@ use crate::file::{ChaosFile, ChaosTimes};
 
 /// The number of attempts to draw valid settings. Some exclude each other.
 const ATTEMPTS: u32 = 1_000;
+/// The same for a strict seed, which otherwise becomes an ordinary one.
+const STRICT_ATTEMPTS: u32 = 100;
 
 /// Message delays: from a fast network to delays beyond common timeouts.
 const DELAYS: &[(&str, &str)] =
@@ -61,8 +65,30 @@ pub fn randomized(
     }
     let own = prepare(scenario, system, mutant)?;
     let Some(entry) = scenario.registry.find(own.protocol) else { unreachable!("it was prepared") };
+    let request = Request { scenario, own: &own, entry, mutant, seed };
+    // The file can exclude the strict conditions, for example by a setting that is not drawn.
+    let strict = strict::of_seed(scenario, entry, seed);
+    let strictly = strict.and_then(|strict| draw(request, Some(strict)).ok());
+    strictly.map_or_else(|| draw(request, None), Ok)
+}
+
+/// What is to be drawn.
+#[derive(Clone, Copy)]
+struct Request<'s> {
+    scenario: &'s Scenario,
+    /// The system with the settings of the file.
+    own: &'s Prepared,
+    entry: &'s Entry,
+    mutant: Option<&'s str>,
+    seed: u64,
+}
+
+fn draw(request: Request<'_>, strict: Option<&'static Strict>) -> Result<Randomized, Problem> {
+    let Request { scenario, own, entry, mutant, seed } = request;
+    let system = own.system.as_str();
     let mut rng = Rng::new(seed, RngPurpose::Settings, 0);
-    let varied = variant::draw(scenario, &own, &mut rng);
+    let is_restricted = strict.is_some_and(|strict| strict.faults.is_some());
+    let varied = if is_restricted { None } else { variant::draw(scenario, own, &mut rng) };
     let of_variant = varied.iter().flat_map(|varied| varied.changes.iter().cloned());
     let scenario = varied.as_ref().map_or(scenario, |varied| &varied.scenario);
     let chaos = scenario.file.chaos.as_ref().expect("only variants with random faults are drawn");
@@ -72,6 +98,9 @@ pub fn randomized(
         times: chaos.times(scenario.file.duration),
         system: scenario.system(system)?,
         entry,
+        strict,
+        survives: strict.and_then(|strict| strict.faults).unwrap_or(entry.survives),
+        commands: strict.and_then(|strict| strict.commands).unwrap_or(entry.commands),
         rng,
         changes: Vec::new(),
         clients: Vec::new(),
@@ -89,11 +118,20 @@ pub fn randomized(
         prepared.no_progress = no_progress;
         // They describe the settings of the file.
         prepared.incident = Incident::default();
-        prepared.expectation = prepared.expectation.with_random_settings(&prepared.exemptions);
+        if let Some(strict) = strict {
+            prepared.exemptions.retain(|exempt| !strict.promises.contains(&exempt.invariant));
+            if !prepared.exemptions.is_empty() || no_progress.is_some() {
+                return Err(Problem::new("these settings do not promise everything"));
+            }
+        }
+        prepared.strict = strict;
+        prepared.expectation =
+            prepared.expectation.with_random_settings(&prepared.exemptions, strict);
         let changes = of_variant.clone().chain(changes).collect();
         Ok(Randomized { scenario, prepared, changes })
     };
-    (1..ATTEMPTS).find_map(|_| attempt().ok()).map_or_else(attempt, Ok)
+    let attempts = if strict.is_some() { STRICT_ATTEMPTS } else { ATTEMPTS };
+    (1..attempts).find_map(|_| attempt().ok()).map_or_else(attempt, Ok)
 }
 
 struct Draw<'s> {
@@ -102,6 +140,10 @@ struct Draw<'s> {
     times: ChaosTimes,
     system: usize,
     entry: &'s Entry,
+    strict: Option<&'static Strict>,
+    /// The kinds of faults and the commands that the seed may draw.
+    survives: &'static [&'static str],
+    commands: &'static [&'static str],
     rng: Rng,
     changes: Vec<(String, Value)>,
     clients: Vec<String>,
@@ -111,7 +153,7 @@ struct Draw<'s> {
     kinds: Vec<&'static str>,
 }
 
-impl Draw<'_> {
+impl<'s> Draw<'s> {
     /// Draws everything but the recovery.
     fn all(&mut self) {
         self.changes.clear();
@@ -127,22 +169,27 @@ impl Draw<'_> {
         self.delay("disk.sync", SYNCS);
         self.workload();
         self.commands(&servers);
-        self.aimed_faults(&servers);
-        self.reactions(&servers);
-        self.incident(&servers);
-        self.drifting_clocks(&servers);
-        self.lasting_failure(&servers);
+        if !self.is_calm() {
+            self.aimed_faults(&servers);
+            self.reactions(&servers);
+            self.incident(&servers);
+            self.drifting_clocks(&servers);
+            self.lasting_failure(&servers);
+        }
         self.random_faults();
         let drawn = std::mem::take(&mut self.steps);
-        if !drawn.is_empty() {
+        if self.is_restricted() {
+            self.change("steps", Value::Array(drawn));
+        } else if !drawn.is_empty() {
             let own = self.scenario.value()["steps"].as_array().into_iter().flatten().cloned();
             self.change("steps", own.chain(drawn).collect());
         }
+        self.fix_fields();
     }
 
     /// True if the protocol survives these kinds of faults. They then count among those of the run.
     fn may_inject(&mut self, kinds: &[&'static str]) -> bool {
-        let survives = kinds.iter().all(|kind| self.entry.survives.contains(kind));
+        let survives = kinds.iter().all(|kind| self.survives.contains(kind));
         if survives {
             self.kinds.extend(kinds);
         }
@@ -191,19 +238,21 @@ impl Draw<'_> {
         of_named.chain(&self.scenario.drawn).any(|path| path.contains(&members))
     }
 
+    /// The groups of nodes of the system, with the path of their list.
+    fn groups(&self) -> (String, &'s [Value]) {
+        let file = self.scenario.value();
+        if let Some(own) = file["systems"][self.system]["nodes"].as_array() {
+            return (format!("systems.{}.nodes", self.system), own);
+        }
+        ("nodes".to_owned(), file["nodes"].as_array().map_or(&[], Vec::as_slice))
+    }
+
     /// The size of each group of nodes without names. Returns the names of servers and clients.
     fn nodes(&mut self) -> (Vec<String>, Vec<String>) {
-        let file = self.scenario.value();
-        let system = self.system;
         let mut servers = Vec::new();
         let mut clients = Vec::new();
-        let own = &file["systems"][system]["nodes"];
-        let (path, groups) = if own.is_array() {
-            (format!("systems.{system}.nodes"), own)
-        } else {
-            ("nodes".to_owned(), &file["nodes"])
-        };
-        for (index, group) in groups.as_array().into_iter().flatten().enumerate() {
+        let (path, groups) = self.groups();
+        for (index, group) in groups.iter().enumerate() {
             let is_server = group["role"]["client"].is_null();
             let mut count = group["count"].as_u64().unwrap_or(0);
             if count > 0 && self.is(50) {

@@ -47,7 +47,7 @@ impl Draw<'_> {
 
     /// A command for `node`; `None` if the protocol has no commands.
     pub(super) fn command(&mut self, node: &str, servers: &[String]) -> Option<Value> {
-        let mut text = (*self.pick(self.entry.commands)?).to_owned();
+        let mut text = (*self.pick(self.commands)?).to_owned();
         while text.contains("{server}") {
             text = text.replacen("{server}", self.pick(servers)?, 1);
         }
@@ -177,7 +177,7 @@ impl Draw<'_> {
         let on = self.pick(self.entry.messages);
         let after = self.effects();
         let crash = json!({ "node": "target", "of": of, "on": on, "after": after });
-        let tears = of == "machine" && self.entry.survives.contains(&"torn-write") && self.is(50);
+        let tears = of == "machine" && self.survives.contains(&"torn-write") && self.is(50);
         let tear = tears.then(|| json!({ "torn-write": { "node": "target" } }));
         tear.into_iter().chain([json!({ "crash-in-step": crash })]).collect()
     }

@@ -1,0 +1,93 @@
+//! Strict seeds: settings, commands and faults under which the system promises everything.
+//!
+//! A known limit can hide a bug with the same symptom. In these seeds no exemption applies.
+
+use serde_json::{Value, json};
+use sim_engine::Strict;
+
+use super::Draw;
+use crate::check::Scenario;
+use crate::run::protocol::Entry;
+
+/// One seed of so many is strict.
+const PERIOD: u64 = 5;
+
+/// The conditions of a seed, if it is strict. The conditions of a protocol take turns.
+pub(super) fn of_seed(scenario: &Scenario, entry: &Entry, seed: u64) -> Option<&'static Strict> {
+    if seed % PERIOD != PERIOD - 1 || has_node_settings(scenario.value()) {
+        return None;
+    }
+    let count = u64::try_from(entry.strict.len()).ok().filter(|count| *count > 0)?;
+    entry.strict.get(usize::try_from(seed / PERIOD % count).ok()?)
+}
+
+/// True if a node has settings of its own, which would take precedence over the strict ones.
+fn has_node_settings(file: &Value) -> bool {
+    let systems = file["systems"].as_array().into_iter().flatten();
+    let lists = systems.map(|system| &system["nodes"]).chain([&file["nodes"]]);
+    let groups = lists.filter_map(Value::as_array).flatten();
+    let mut roles = groups.filter_map(|group| group["role"].as_object()).flatten();
+    roles.any(|(_, settings)| !settings["config"].is_null())
+}
+
+impl Draw<'_> {
+    /// True if the faults of the seed are a choice of the protocol's. The steps and variants of the
+    /// file could then contain others.
+    pub(super) fn is_restricted(&self) -> bool {
+        self.strict.is_some_and(|strict| strict.faults.is_some())
+    }
+
+    /// True if only `chaos` may inject faults, so that its limits hold.
+    pub(super) fn is_calm(&self) -> bool {
+        self.strict.is_some_and(|strict| strict.is_calm)
+    }
+
+    /// True if the conditions of the seed set this field.
+    pub(super) fn is_fixed(&self, path: &str) -> bool {
+        self.strict.is_some_and(|strict| strict.fields.iter().any(|(fixed, _)| *fixed == path))
+    }
+
+    /// Sets the fields that the conditions name. They replace what was drawn.
+    pub(super) fn fix_fields(&mut self) {
+        let Some(strict) = self.strict else { return };
+        let replicas = self.group_sizes("server").iter().sum::<usize>().saturating_sub(1);
+        for (path, text) in strict.fields {
+            let text = text.replace("{replicas}", &replicas.to_string());
+            let value = serde_json::from_str(&text).unwrap_or_else(|_| json!(text));
+            for path in self.paths_of(path) {
+                self.change(path, value.clone());
+            }
+        }
+    }
+
+    /// The paths in the file of `config.…`, of `role.…` in each group with that role, or of another
+    /// field.
+    fn paths_of(&self, path: &str) -> Vec<String> {
+        if path.starts_with("config.") {
+            return vec![format!("systems.{}.{path}", self.system)];
+        }
+        let Some(rest) = path.strip_prefix("role.") else { return vec![path.to_owned()] };
+        let role = rest.split('.').next().unwrap_or(rest);
+        let (list, groups) = self.groups();
+        let indexed = groups.iter().enumerate();
+        let with_role = indexed.filter(|(_, group)| !group["role"][role].is_null());
+        with_role.map(|(index, _)| format!("{list}.{index}.{path}")).collect()
+    }
+
+    /// The drawn number of nodes in each group with this role.
+    fn group_sizes(&self, role: &str) -> Vec<usize> {
+        let (list, groups) = self.groups();
+        let mut sizes = Vec::new();
+        for (index, group) in groups.iter().enumerate() {
+            if group["role"][role].is_null() {
+                continue;
+            }
+            let path = format!("{list}.{index}.count");
+            let drawn = self.changes.iter().find(|(changed, _)| *changed == path);
+            let count = drawn.map_or(&group["count"], |(_, count)| count).as_u64();
+            let counted = count.and_then(|count| usize::try_from(count).ok());
+            sizes.push(counted.or(group["names"].as_array().map(Vec::len)).unwrap_or(1));
+        }
+        sizes
+    }
+}
