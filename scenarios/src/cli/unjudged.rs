@@ -1,11 +1,10 @@
 //! What runs have left unjudged, why, and the values with which they would judge it.
 
-use partitura::file::{ActionFile, EXTERNAL};
+use partitura::file::EXTERNAL;
 use partitura::run::{Prepared, prepare, run};
-use partitura::sweep::{Sweep, counted_as, guarded};
+use partitura::sweep::{Sweep, guarded};
 use reports::sweep::{Gap, SweepSummary};
-use sim_engine::faults::CrashOf;
-use sim_engine::{ChaosKind, Fault, InvariantKind, Outcome, Recording, Stopped};
+use sim_engine::{InvariantKind, Outcome, Recording, Stopped};
 
 use super::limit;
 use crate::scenario::{Randomized, Scenario};
@@ -80,26 +79,10 @@ pub(super) fn of_run(system: &Randomized, outcome: &Outcome) -> String {
 /// The kinds in `chaos.kinds` that have changed nothing in a run.
 fn absent_faults<'s>(system: &'s Randomized, outcome: &Outcome) -> Vec<&'s str> {
     let Some(chaos) = &system.scenario.file.chaos else { return Vec::new() };
-    let has_effect = |kind: &str| {
-        outcome.faults.iter().any(|fault| fault.kind == counted_as(kind) && fault.effective > 0)
-    };
-    // A run counts both kinds of crashes together, so only its schedule tells them apart.
-    let steps = system.prepared.drawn(outcome.seed).steps;
-    let has_crash = |of: CrashOf| {
-        let mut actions = steps.iter().map(|step| &step.action);
-        actions.any(|it| matches!(it, ActionFile::Fault(Fault::Crash(crash)) if crash.of == of))
-    };
-    let is_drawn = |kind: &str| {
-        if kind == ChaosKind::KillProcess.name() {
-            has_crash(CrashOf::Process)
-        } else if kind == ChaosKind::Crash.name() {
-            has_crash(CrashOf::Machine)
-        } else {
-            true
-        }
-    };
+    let faults = system.prepared.faults(outcome);
+    let has_effect = |kind: &str| faults.iter().any(|it| it.kind == kind && it.effective > 0);
     let kinds = chaos.kinds.iter().map(String::as_str);
-    kinds.filter(|kind| !(has_effect(kind) && is_drawn(kind))).collect()
+    kinds.filter(|kind| !has_effect(kind)).collect()
 }
 
 /// Runs seeds of a sweep again.

@@ -180,6 +180,22 @@ fn a_pass_removes_the_failure_files_of_an_earlier_run_and_no_others() {
 }
 
 #[test]
+fn a_pass_of_all_seeds_removes_the_failure_files_of_earlier_shards() {
+    let folder = Folder::new("accounts-shards");
+    let sweep = "sweep raft-vote-survives-crash --seeds 4 --out out";
+    for shard in ["1/2", "2/2"] {
+        assert_eq!(
+            folder.texts(&format!("{sweep} --mutant vote-not-durable --shard {shard}")).0,
+            1
+        );
+    }
+    assert!(folder.names("out/failures").len() >= 2);
+    assert_eq!(folder.texts(sweep).0, 0);
+    let left = folder.names("out");
+    assert!(!left.iter().any(|name| name == "failures" || name.contains("-of-")), "{left:?}");
+}
+
+#[test]
 fn an_audit_names_what_it_skips_and_refuses_a_configuration_that_it_cannot_read() {
     let sentinel = include_str!("../../examples/deployment/sentinel.conf");
     let folder = Folder::new("accounts-audit");

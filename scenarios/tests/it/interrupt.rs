@@ -66,3 +66,10 @@ fn a_search_without_a_failure_is_undecided() {
         assert!(code == Some(3) && text.contains("interrupted"), "{words}: {code:?}: {text}");
     }
 }
+
+#[test]
+fn a_check_of_determinism_is_undecided() {
+    let folder = Folder::new("interrupt-verify");
+    let (code, text) = interrupted(&folder, "verify raft-elect --seeds 0..100000000");
+    assert!(code == Some(3) && text.contains("interrupted"), "{code:?}: {text}");
+}

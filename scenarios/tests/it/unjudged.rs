@@ -82,4 +82,11 @@ fn a_crash_does_not_stand_in_for_a_killed_process() {
     for kinds in [None, Some("crash"), Some("kill-process")] {
         assert!(all.contains(&kinds.map(str::to_owned)), "{kinds:?}: {all:?}");
     }
+    for kind in ["crash", "kill-process"] {
+        let seed = all.iter().position(|absent| absent.as_deref() == Some(kind)).unwrap();
+        let words = format!("sweep orders.json --seeds {seed}..{} --no-files", seed + 1);
+        let (_, out, _) = folder.texts(&words);
+        assert!(out.contains(&format!("the fault `{kind}` took effect in no seed")), "{out}");
+        assert_eq!(out.matches("took effect in no seed").count(), 1, "{out}");
+    }
 }

@@ -76,9 +76,10 @@ fn rust_files_begin_with_a_module_comment() {
 fn long_files_state_a_reason() {
     let long = files(".rs").into_iter().filter(|file| {
         let product = file.text.split("#[cfg(test)]\nmod ").next().unwrap_or_default();
+        // Comments do not count, so that a reason costs nothing.
+        let code = product.lines().filter(|line| !line.trim_start().starts_with("//"));
         let comment = file.text.lines().take_while(|line| line.starts_with("//!"));
-        product.lines().count() > LINES_MAX
-            && !comment.into_iter().any(|line| line.contains("Long because"))
+        code.count() > LINES_MAX && !comment.into_iter().any(|line| line.contains("Long because"))
     });
     let long: Vec<_> = long.map(|file| file.path).collect();
     assert_none(&long, "over 400 lines without `Long because ...` in the first comment");

@@ -10,6 +10,7 @@ mod entry;
 mod experiments;
 mod incident;
 mod judge;
+mod kills;
 mod lesson;
 mod names;
 mod outline;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 use sim_engine::{
-    Branch, Duration, Exemption, History, Interception, InvariantInfo, Meaning, Mutant, Outcome,
-    Recording, Topology, Trace,
+    Branch, Duration, Exemption, FaultCount, History, Interception, InvariantInfo, Meaning, Mutant,
+    Outcome, Recording, Topology, Trace,
 };
 
 use super::incident::{Deviation, Incident, Observer};
@@ -189,6 +189,12 @@ impl Prepared {
     #[doc(hidden)]
     pub fn drawn(&self, seed: u64) -> Drawn {
         self.runner.drawn(seed)
+    }
+
+    /// The faults of a run, under the names of `chaos.kinds`.
+    #[doc(hidden)]
+    pub fn faults(&self, outcome: &Outcome) -> Vec<FaultCount> {
+        self.runner.faults(outcome)
     }
 
     /// True if it expects replies, final states or measurements, which random settings drop.

@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex};
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use sim_engine::{
-    Branch, Delay, Durable, Duration, Exemption, History, Instant, Interception, InvariantInfo,
-    Key, Meaning, Mutant, MutantInfo, Node, Operation, Outcome, PlannedOperation, Protocol,
-    Recorded, Recording, Setting, Topology, Trace,
+    Branch, Delay, Durable, Duration, Exemption, FaultCount, History, Instant, Interception,
+    InvariantInfo, Key, Meaning, Mutant, MutantInfo, Node, Operation, Outcome, PlannedOperation,
+    Protocol, Recorded, Recording, Setting, Topology, Trace,
 };
 
 use super::incident::Observer;
@@ -79,6 +79,8 @@ pub(crate) trait Runner: std::fmt::Debug {
         is_watched: bool,
     ) -> Option<Box<dyn Branch>>;
     fn drawn(&self, seed: u64) -> Drawn;
+    /// The faults of a run, under the names of `chaos.kinds`.
+    fn faults(&self, outcome: &Outcome) -> Vec<FaultCount>;
     /// The indexes of the steps of the file that inject or end a fault.
     fn fault_steps(&self) -> Vec<usize>;
     /// Runs with one change.

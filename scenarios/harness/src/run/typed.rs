@@ -1,13 +1,12 @@
 //! The generic part. It is small because it is compiled for each protocol.
 
 use sim_engine::{
-    Action, Admin, Branch, Chaos, DiskSpec, Durable, Duration, Fault, FilterAction, History,
-    Instant, Interception, Link, Mutant, Node, NodeId, NodeList, NodeSpec, Outcome,
-    PlannedOperation, Protocol, Recording, Role, SetupError, SetupPart, Simulation, Spec, Step,
-    Topology, Trace, Trigger,
+    Action, Admin, Branch, Chaos, ChaosKind, DiskSpec, Durable, Duration, Fault, FaultCount,
+    FilterAction, History, Instant, Interception, Link, Mutant, Node, NodeId, NodeList, NodeSpec,
+    Outcome, PlannedOperation, Protocol, Recording, Role, SetupError, SetupPart, Simulation, Spec,
+    Step, Topology, Trace, Trigger,
 };
 
-use super::command_nodes;
 use super::incident::{Observer, Spelling};
 use super::names::Names;
 use super::own::DrawnCommand;
@@ -16,6 +15,7 @@ use super::protocol::{
 };
 use super::steps::{AdminFile, Planned, add_node_steps, moving_steps, plan_chaos, plan_steps};
 use super::workload::Workloads;
+use super::{command_nodes, kills};
 use crate::check::{NodeFile, nodes_path};
 use crate::document::{Complaint, Path, suggest, typed};
 use crate::file::{OperationAtFile, step_of_fault};
@@ -237,6 +237,13 @@ impl<P: Protocol> Runner for Typed<P> {
     fn recovery_time(&self, delays: Delays) -> Result<Duration, &'static str> {
         let link = Link { delay: delays.message, ..self.link };
         P::recovery_time(&self.config, &self.node_list, &link, DiskSpec { sync: delays.sync })
+    }
+
+    fn faults(&self, outcome: &Outcome) -> Vec<FaultCount> {
+        if !self.chaos.as_ref().is_some_and(|it| it.kinds.contains(&ChaosKind::KillProcess)) {
+            return outcome.faults.clone();
+        }
+        kills::counted_apart(outcome, &self.chaos(outcome.seed), self.steps.len())
     }
 
     fn drawn(&self, seed: u64) -> Drawn {

@@ -22,7 +22,6 @@ pub use panics::{count_as_panic, guarded, panics_are_results, without_swallowed_
 pub use sample::{demands_gaps, judge_merged};
 pub(crate) use seed::run_seed;
 pub use seed::{FailingSeed, Reason};
-pub use tally::counted_as;
 pub use vary::variations;
 pub use verdict::Extent;
 pub(crate) use verdict::WHY_UNDECIDED;

@@ -89,6 +89,7 @@ pub(crate) fn run_seed(prepared: &Prepared, seed: u64) -> SeedResult {
         Ended {
             exempt: prepared.expectation.exemptions(outcome),
             strict: prepared.strict,
+            faults: prepared.faults(outcome),
             deviations: deviations
                 .map(|unmet| Breach { invariant: unmet.field, at, why: unmet.why, limit: None })
                 .collect(),

@@ -10,7 +10,7 @@ use reports::sweep::{
     Aborted, Exempt, Expected, FORMAT, FaultTally, InvariantTally, Judgment, Operations, Seconds,
     Seeds, StepTally, SweepSummary, Timing, Violated, append,
 };
-use sim_engine::{ChaosKind, DigestHasher, Exemption, InvariantInfo, Status};
+use sim_engine::{DigestHasher, Exemption, InvariantInfo, Status};
 
 use super::Sweep;
 use super::seed::{Abort, Breach, Ended, SeedResult, is_allowed};
@@ -73,14 +73,9 @@ fn named_faults(sweep: &Sweep<'_>) -> Vec<FaultTally> {
         return Vec::new();
     }
     let named = sweep.scenario.file.chaos.iter().flat_map(|chaos| &chaos.kinds);
-    let kinds: BTreeSet<&str> = named.map(|kind| counted_as(kind)).collect();
+    let kinds: BTreeSet<&str> = named.map(String::as_str).collect();
     let tally = |kind: &str| FaultTally { kind: kind.to_owned(), ..FaultTally::default() };
     kinds.into_iter().map(tally).collect()
-}
-
-/// The kind under which a run counts a kind of random faults.
-pub fn counted_as(kind: &str) -> &str {
-    if kind == ChaosKind::KillProcess.name() { ChaosKind::Crash.name() } else { kind }
 }
 
 /// The expectation of the scenario. Under random faults, `"holds": "all"` also demands that the

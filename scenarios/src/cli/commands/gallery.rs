@@ -54,9 +54,11 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
     crate::cli::account::check_no_folder(&arguments.words)?;
     let mut matching = index::matching(&arguments.words, arguments.family.as_deref())?;
     matching.retain(|found| !found.is_test_case || arguments.words.contains(&found.name));
+    let mut notes = String::new();
     if arguments.words.is_empty() {
         // One run with random faults shows no point.
         matching.retain(|found| found.purpose != Purpose::Chaos);
+        notes.push_str("note: scenarios with random faults are left out; a name includes one\n");
     }
     if matching.is_empty() {
         let what = "only test cases match, and the gallery draws lessons";
@@ -68,7 +70,6 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
     advice::before_runs(u64::try_from(20 * matching.len()).unwrap_or(u64::MAX));
     let chinese = Translations::load(Lang::Zh, &[])?;
     let mut entries = Vec::new();
-    let mut notes = String::new();
     let _language = translations.enter(None);
     let bar = ProgressBar::new(u64::try_from(matching.len()).unwrap_or(u64::MAX));
     for found in matching.iter().progress_with(crate::cli::progress::add(bar)) {

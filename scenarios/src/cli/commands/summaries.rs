@@ -136,8 +136,26 @@ pub(super) fn is_on_github() -> bool {
 /// Removes the results of an earlier sweep: they must not stand in for one that is killed, nor lie
 /// beside those of one that passes.
 pub(super) fn remove_results(folder: &Path, part: &str) -> Result<(), Problem> {
-    remove_failures(folder, part)?;
-    remove_summary(folder, part)
+    // Shards may share a folder, but a run of all seeds replaces them all.
+    let shards = if part.is_empty() { shard_parts(folder) } else { Vec::new() };
+    for part in shards.iter().map(String::as_str).chain([part]) {
+        remove_failures(folder, part)?;
+        remove_summary(folder, part)?;
+    }
+    Ok(())
+}
+
+/// The endings of the summaries of shards in a folder, such as `-1-of-4`.
+fn shard_parts(folder: &Path) -> Vec<String> {
+    let part_of = |name: &str| {
+        let numbers = name.strip_prefix("summary-")?.strip_suffix(".json")?;
+        let (number, of) = numbers.split_once("-of-")?;
+        let is_shard = number.parse::<u64>().is_ok() && of.parse::<u64>().is_ok();
+        is_shard.then(|| format!("-{numbers}"))
+    };
+    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+    let unread = entries.filter(|entry| !was_read(&entry.path()));
+    unread.filter_map(|entry| part_of(entry.file_name().to_str()?)).collect()
 }
 
 /// Removes a summary, with its records and its report.
