@@ -48,9 +48,8 @@ pub use invariants::{
     OperationsSucceed, REGULARITY, REQUESTS_ANSWERED, RecoveringService, Recovers,
     RecoveryInvariant, RecoveryWatch, RegularHistory, Replicated, ReplicatedService,
     RequestsAnswered, StateMachineSafety, boxed, bug, client_history, connection_fault, copyable,
-    copyable_fact, copyable_recovery, each_fact, each_recovery, impairment, keys_of, liveness,
-    node_fault, reply_limit, round_trip, safety, slow_operations, too_slow, unsettled,
-    with_clients,
+    copyable_fact, copyable_recovery, each_fact, each_recovery, impairment, liveness, node_fault,
+    reply_limit, round_trip, safety, slow_operations, too_slow, unsettled, with_clients,
 };
 pub use lease::LeaseTerm;
 pub use log::{Entry, Log, LogStart};

@@ -158,7 +158,7 @@ pub use state::{Decision, Initial, Log, Record, Txn};
 use sim_engine::{
     Detail, DiskSpec, Duration, Effects, Event, Exemption, Invariant, InvariantInfo, Lexicon, Link,
     MutantInfo, Never, NodeList, NodeView, Protocol, Setting, SetupError, SetupPart, Standing,
-    StepContext,
+    StepContext, Strict,
 };
 
 use crate::kit::{APPEND, ClientOptions, ClientTimes, LOCKS, Only, Service, ServiceNode, ToDetail};
@@ -287,6 +287,7 @@ impl Protocol for TwoPhaseCommit {
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] = ROLES.split_at(11).0;
     const SETTINGS: &'static [Setting] = random::SETTINGS_2;
+    const STRICT: &'static [Strict] = random::STRICT_2;
 
     fn invariants() -> Vec<Box<dyn Invariant<CommitNode>>> {
         invariants::of(Phases::Two)
@@ -338,6 +339,7 @@ impl Protocol for ThreePhaseCommit {
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] = ROLES;
     const SETTINGS: &'static [Setting] = random::SETTINGS_3;
+    const STRICT: &'static [Strict] = random::STRICT_3;
 
     fn invariants() -> Vec<Box<dyn Invariant<CommitNode>>> {
         invariants::of(Phases::Three)

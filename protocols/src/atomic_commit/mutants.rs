@@ -44,6 +44,14 @@ pub const REFUSES_LATE: Mutant = Mutant("refuses-late-pre-commit");
 pub const OWN_STATE_BEFORE: Mutant = Mutant("own-state-before");
 /// A restarted participant answers inquiries, but votes on no new transaction.
 pub(super) const NO_VOTE_AFTER_RESTART: Mutant = Mutant("no-vote-after-restart");
+/// A participant keeps its locks after the abort of a transaction that it has prepared.
+pub(super) const KEEPS_LOCKS: Mutant = Mutant("keeps-locks-after-abort");
+/// A participant that takes over waits for replies for a tenth of `collect_timeout`.
+pub(super) const HASTY_TERMINATION: Mutant = Mutant("hasty-termination");
+/// A coordinator does not send an abort.
+pub(super) const ABORT_NOT_SENT: Mutant = Mutant("abort-not-sent");
+/// A participant that takes over does not pre-commit or pre-abort itself.
+pub(super) const TAKEOVER_WITHOUT_SELF: Mutant = Mutant("takeover-without-self");
 
 // The mutants of both protocols.
 const EARLY_YES: MutantInfo = bug(
@@ -69,6 +77,11 @@ const ABSTENTION: MutantInfo = bug(
     NO_VOTE_AFTER_RESTART,
     "a restarted participant votes on no new transaction",
     &["nodes-rejoin"],
+);
+const LEAKED_LOCK: MutantInfo = bug(
+    KEEPS_LOCKS,
+    "a participant keeps its locks after the abort of a prepared transaction",
+    &["operations-succeed", "requests-answered"],
 );
 
 /// The mutants of two-phase commit.
@@ -124,6 +137,7 @@ pub(super) const ALL_2: &[MutantInfo] = &[
         &["agreement", "no-unilateral-decision"],
     ),
     ABSTENTION,
+    LEAKED_LOCK,
 ];
 
 /// The mutants of three-phase commit.
@@ -160,4 +174,16 @@ pub(super) const ALL_3: &[MutantInfo] = &[
         &["agreement"],
     ),
     ABSTENTION,
+    LEAKED_LOCK,
+    bug(
+        HASTY_TERMINATION,
+        "a participant that takes over waits for replies for a tenth of `collect_timeout`",
+        &["agreement"],
+    ),
+    bug(ABORT_NOT_SENT, "a coordinator does not send an abort", &["agreement"]),
+    bug(
+        TAKEOVER_WITHOUT_SELF,
+        "a participant that takes over does not pre-commit or pre-abort itself",
+        &["termination", "non-blocking"],
+    ),
 ];

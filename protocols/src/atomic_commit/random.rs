@@ -1,6 +1,6 @@
 //! Random settings of atomic commit.
 
-use sim_engine::{Exemption, Setting};
+use sim_engine::{Exemption, Setting, Strict};
 
 use super::config::{Config, Phases};
 
@@ -52,6 +52,45 @@ const fn with(own: &[Setting; 7]) -> [Setting; 17] {
     }
     all
 }
+
+/// Two-phase commit is safe under all faults.
+pub(super) const STRICT_2: &[Strict] = &[Strict::ANY_FAULT];
+
+/// The fields under which a missing reply means a crash.
+macro_rules! timely {
+    ($variant:literal, $lock_phase:literal) => {
+        &[
+            ("config.variant", $variant),
+            ("config.lock_phase", $lock_phase),
+            ("config.commit_quorum", "0"),
+            ("config.abort_quorum", "0"),
+            ("config.vote_timeout", "60ms"),
+            ("config.lock_timeout", "30ms"),
+            ("config.doubt_timeout", "150ms"),
+            ("config.rank_step", "60ms"),
+            ("config.collect_timeout", "50ms"),
+            ("network.delay", r#"{"uniform": {"min": "1ms", "max": "5ms"}}"#),
+            ("disk.sync", r#"{"uniform": {"min": "200us", "max": "3ms"}}"#),
+        ]
+    };
+}
+
+/// Skeen's protocol survives crashes on a timely network, and its popular description only copies
+/// of messages. With quorums, a bare one can wait for a participant that is down.
+pub(super) const STRICT_3: &[Strict] = &[
+    Strict::under(&["crash", "crash-in-step"])
+        .with_fields(timely!("skeen", "vote"))
+        .promising(&["non-blocking"])
+        .calm(),
+    Strict::under(&["duplicate"])
+        .with_fields(timely!("popular", "pre-commit"))
+        .promising(&["non-blocking"])
+        .calm(),
+    Strict::under(&["duplicate"])
+        .with_fields(timely!("quorum", "vote"))
+        .promising(&["non-blocking"])
+        .calm(),
+];
 
 /// What the settings may violate. Three-phase commit does not block only if nodes do nothing worse
 /// than crash, and if its timeouts fit the delays.

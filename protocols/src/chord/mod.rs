@@ -22,7 +22,7 @@ pub use state::Peer;
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
-    Setting, SetupError, SetupPart,
+    Setting, SetupError, SetupPart, Strict,
 };
 
 use crate::kit::time_bounds::Delays;
@@ -49,6 +49,7 @@ impl Protocol for Chord {
     const SETTINGS: &'static [Setting] = ChordConfig::SETTINGS;
     const SURVIVES: &'static [&'static str] = crate::kit::DISKLESS_FAULTS;
     const COMMANDS: &'static [&'static str] = &[r#"{"lookup": {}}"#];
+    const STRICT: &'static [Strict] = &[Strict::ANY_FAULT];
 
     fn invariants() -> Vec<Box<dyn Invariant<Server>>> {
         invariants::all()

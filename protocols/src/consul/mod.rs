@@ -33,7 +33,7 @@ pub use config::ConsulConfig;
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
-    Recorded, Setting, SetupError, Spellings,
+    Recorded, Setting, SetupError, Spellings, Strict,
 };
 
 use self::client::Lookups;
@@ -78,6 +78,7 @@ impl Protocol for Consul {
     const SETTINGS: &'static [Setting] = ConsulConfig::SETTINGS;
     const RECORDED: &'static [Recorded] = &[recorded::CONSUL];
     const INCIDENTS: &'static [&'static str] = registry::INCIDENTS;
+    const STRICT: &'static [Strict] = &[Strict::ANY_FAULT];
 
     fn invariants() -> Vec<Box<dyn Invariant<ConsulNode>>> {
         invariants::all()

@@ -55,7 +55,7 @@ pub use state::{Change, Context, Disk, Dot, Replacement, Siblings, Version};
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
-    Setting, SetupError,
+    Setting, SetupError, Strict,
 };
 
 use crate::kit::time_bounds::Delays;
@@ -86,6 +86,20 @@ impl Protocol for Dynamo {
     const ROLES: &'static [&'static str] = &["server", "client"];
     const SETTINGS: &'static [Setting] = DynamoConfig::SETTINGS;
     const COMMANDS: &'static [&'static str] = &[r#"{"delete": {"key": "x"}}"#];
+    const STRICT: &'static [Strict] = &[
+        Strict::ANY_FAULT.with_fields(&[
+            ("config.sloppy_quorum", "false"),
+            ("config.replicas", "3"),
+            ("config.write_quorum", "2"),
+            ("config.read_quorum", "2"),
+        ]),
+        Strict::ANY_FAULT.with_fields(&[
+            ("config.sloppy_quorum", "false"),
+            ("config.replicas", "5"),
+            ("config.write_quorum", "3"),
+            ("config.read_quorum", "3"),
+        ]),
+    ];
 
     fn invariants() -> Vec<Box<dyn Invariant<DynamoNode>>> {
         invariants::all()

@@ -46,7 +46,7 @@ pub use roles::ElasticsearchRole;
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
-    Setting, SetupError, SetupPart, Spellings,
+    Setting, SetupError, SetupPart, Spellings, Strict,
 };
 
 use crate::kit::time_bounds::Delays;
@@ -96,6 +96,18 @@ impl Protocol for Elasticsearch {
         r#"{"retry_failed": {}}"#,
     ];
     const SPELLINGS: Spellings = config::SPELLINGS;
+    const STRICT: &'static [Strict] = &[Strict::ANY_FAULT
+        .with_commands(&[
+            r#"{"voting_config_exclusions": {"nodes": ["n2"]}}"#,
+            r#"{"clear_voting_config_exclusions": {}}"#,
+            r#"{"retry_failed": {}}"#,
+        ])
+        .with_fields(&[
+            ("config.master_election", "coordination"),
+            ("config.minimum_master_nodes", "null"),
+            ("config.translog_durability", "request"),
+            ("config.search_type", "query-then-fetch"),
+        ])];
 
     fn invariants() -> Vec<Box<dyn Invariant<Node>>> {
         invariants::all()

@@ -36,7 +36,7 @@ pub use config::{EurekaConfig, Start};
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
-    Setting, SetupError, Spellings,
+    Setting, SetupError, Spellings, Strict,
 };
 
 use self::client::Cache;
@@ -81,6 +81,7 @@ impl Protocol for Eureka {
         sim_engine::SURVIVED,
         &["slow-disk", "fail-sync", "full-disk", "torn-write"],
     );
+    const STRICT: &'static [Strict] = &[Strict::ANY_FAULT];
 
     fn invariants() -> Vec<Box<dyn Invariant<EurekaNode>>> {
         invariants::all()

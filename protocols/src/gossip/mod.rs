@@ -25,7 +25,7 @@ pub use node::Member;
 
 use sim_engine::{
     DiskSpec, Duration, Exemption, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList,
-    Protocol, Setting,
+    Protocol, Setting, Strict,
 };
 
 use crate::kit::time_bounds::Delays;
@@ -53,6 +53,7 @@ impl Protocol for Gossip {
     const SETTINGS: &'static [Setting] = GossipConfig::SETTINGS;
     const SURVIVES: &'static [&'static str] = crate::kit::DISKLESS_FAULTS;
     const COMMANDS: &'static [&'static str] = &[r#"{"update": {}}"#];
+    const STRICT: &'static [Strict] = &[Strict::ANY_FAULT];
 
     fn invariants() -> Vec<Box<dyn Invariant<Member>>> {
         invariants::all()

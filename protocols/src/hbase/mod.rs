@@ -45,7 +45,7 @@ pub use roles::HbaseRole;
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
-    Setting, SetupError, Spellings,
+    Setting, SetupError, Spellings, Strict,
 };
 
 use self::client::Locator;
@@ -91,6 +91,10 @@ impl Protocol for Hbase {
     const SPELLINGS: Spellings = config::SPELLINGS;
     const SETTINGS: &'static [Setting] = HbaseConfig::SETTINGS;
     const COMMANDS: &'static [&'static str] = &[r#""move R1""#, r#""move meta""#];
+    /// Other faults can end the session of a RegionServer that still runs.
+    const STRICT: &'static [Strict] =
+        &[Strict::under(&["kill-process", "duplicate", "clock-offset", "clock-step"])
+            .with_commands(Self::COMMANDS)];
 
     fn invariants() -> Vec<Box<dyn Invariant<HbaseNode>>> {
         invariants::all()

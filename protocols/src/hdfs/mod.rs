@@ -46,7 +46,7 @@ pub use roles::HdfsRole;
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
-    Setting, SetupError, Spellings,
+    SURVIVED, Setting, SetupError, Spellings, Strict,
 };
 
 use self::client::FailoverProxy;
@@ -57,7 +57,7 @@ use self::roles::Port;
 use self::server::Server;
 use self::timers::{Alarm, Timer};
 use crate::embedded::embedding;
-use crate::kit::{ServiceNode, check_clients};
+use crate::kit::{ServiceNode, check_clients, without};
 use crate::zab;
 
 type HdfsNode = ServiceNode<Server>;
@@ -67,6 +67,9 @@ type Out = crate::kit::Out<Server>;
 type Event = sim_engine::Event<HdfsNode>;
 
 embedding!(Zookeeper, zab::ZabNode, in HdfsNode);
+
+/// The faults that do not delay the transition of a NameNode beyond the session of its controller.
+const TIMELY_FAULTS: &[&str] = &without::<18>(SURVIVED, &["pause", "slow-cpu", "clock-drift"]);
 
 /// The protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -93,6 +96,9 @@ impl Protocol for Hdfs {
     const SETTINGS: &'static [Setting] = HdfsConfig::SETTINGS;
     const COMMANDS: &'static [&'static str] =
         &[r#""kill""#, r#""hang""#, r#""start""#, r#""resume""#];
+    const STRICT: &'static [Strict] = &[Strict::under(TIMELY_FAULTS)
+        .with_commands(&[r#""kill""#, r#""start""#])
+        .with_fields(&[("config.fencing_method", "sshfence")])];
 
     fn invariants() -> Vec<Box<dyn Invariant<HdfsNode>>> {
         invariants::all()

@@ -13,6 +13,7 @@ pub(super) const ACTIVE_WITHOUT_CATCH_UP: Mutant = Mutant("active-without-catch-
 pub(super) const STANDBY_SERVES_READS: Mutant = Mutant("standby-serves-reads");
 pub(super) const REPLY_BEFORE_JOURNAL: Mutant = Mutant("reply-before-journal");
 pub(super) const NO_RETRY_AFTER_FENCING: Mutant = Mutant("no-retry-after-failed-fencing");
+pub(super) const SSH_TIMEOUT_IGNORED: Mutant = Mutant("sshfence-timeout-ignored");
 
 pub(super) const ALL: &[MutantInfo] = &[
     bug(
@@ -55,5 +56,10 @@ pub(super) const ALL: &[MutantInfo] = &[
         NO_RETRY_AFTER_FENCING,
         "a failover controller keeps the lock after its fencing has failed",
         &["requests-answered"],
+    ),
+    bug(
+        SSH_TIMEOUT_IGNORED,
+        "a failover controller takes over although `sshfence` has timed out",
+        &["linearizability"],
     ),
 ];

@@ -46,7 +46,7 @@ pub use roles::KafkaRole;
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
-    Setting, SetupError,
+    SURVIVED, Setting, SetupError, Strict,
 };
 
 use self::disk::{Delta, Disk};
@@ -56,7 +56,7 @@ use self::roles::Port;
 use self::server::Server;
 use self::timers::Timer;
 use crate::embedded::embedding;
-use crate::kit::{ServiceNode, check_clients};
+use crate::kit::{ServiceNode, check_clients, without};
 use crate::{raft, zab};
 
 type KafkaNode = ServiceNode<Server>;
@@ -67,6 +67,12 @@ type Event = sim_engine::Event<KafkaNode>;
 
 embedding!(Raft, raft::RaftNode, in KafkaNode);
 embedding!(Zookeeper, zab::ZabNode, in KafkaNode);
+
+/// The faults after which a broker still has the records in its page cache.
+const CACHE_KEEPING_FAULTS: &[&str] =
+    &without::<16>(SURVIVED, &["crash", "crash-in-step", "torn-write", "fail-sync", "full-disk"]);
+/// The commands that discard no records.
+const CLEAN_COMMANDS: &[&str] = &[r#""shutdown""#, r#""elect-preferred""#];
 
 /// The protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -96,6 +102,20 @@ impl Protocol for Kafka {
     const INCIDENTS: &'static [&'static str] =
         &[r#"[{"wipe-disk": {"node": "leader"}}, {"restart": {"node": "broker"}}]"#];
     const SPELLINGS: sim_engine::Spellings = config::SPELLINGS;
+    const STRICT: &'static [Strict] = &[
+        Strict::under(CACHE_KEEPING_FAULTS).with_commands(CLEAN_COMMANDS).with_fields(&[
+            ("config.acks", "all"),
+            ("config.idempotence", "true"),
+            ("config.unclean_leader_election", "false"),
+        ]),
+        Strict::under(SURVIVED).with_commands(CLEAN_COMMANDS).with_fields(&[
+            ("config.acks", "all"),
+            ("config.idempotence", "true"),
+            ("config.unclean_leader_election", "false"),
+            ("config.mode", "kraft"),
+            ("config.flush_interval_messages", "1"),
+        ]),
+    ];
 
     fn invariants() -> Vec<Box<dyn Invariant<KafkaNode>>> {
         invariants::all()

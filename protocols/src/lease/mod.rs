@@ -24,7 +24,7 @@ pub use server::{Cache, Issuer, Server};
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, Mutant, MutantInfo, NodeId,
-    NodeList, Protocol, Setting, SetupError, SetupPart,
+    NodeList, Protocol, Setting, SetupError, SetupPart, Strict,
 };
 
 use crate::kit::time_bounds::Delays;
@@ -76,6 +76,9 @@ impl Protocol for Lease {
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] = &["server", "delaying", "cache", "holder", "client"];
     const SETTINGS: &'static [Setting] = LeaseConfig::SETTINGS;
+    /// No random drift exceeds this bound.
+    const STRICT: &'static [Strict] =
+        &[Strict::ANY_FAULT.with_fields(&[("config.drift_bound", "25%")])];
 
     fn invariants() -> Vec<Box<dyn Invariant<LeaseNode>>> {
         invariants::all()

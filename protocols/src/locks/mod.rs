@@ -44,12 +44,13 @@ pub use state::{Owner, Request};
 
 use sim_engine::{
     DiskSpec, Duration, Effects, Event, Invariant, InvariantInfo, Lexicon, Link, Meaning,
-    MutantInfo, Never, Node, NodeList, NodeView, Protocol, Setting, SetupError, Standing,
-    StepContext,
+    MutantInfo, Never, Node, NodeList, NodeView, Protocol, SURVIVED, Setting, SetupError, Standing,
+    StepContext, Strict,
 };
 
 use self::server::store;
 use crate::embedded::embedding;
+use crate::kit::without;
 
 type Cx<'a> = StepContext<'a, LockNode>;
 type Out = Effects<LockNode>;
@@ -127,6 +128,10 @@ impl Node for LockNode {
     }
 }
 
+/// The faults that neither stall a holder nor change a clock.
+const TIMELY_FAULTS: &[&str] =
+    &without::<16>(SURVIVED, &["pause", "slow-cpu", "clock-offset", "clock-step", "clock-drift"]);
+
 /// The protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Locks;
@@ -149,6 +154,28 @@ impl Protocol for Locks {
         &["idle", "waiting", "holder", "free", "locked", "sentinel", "store"];
     const SPELLINGS: sim_engine::Spellings = config::SPELLINGS;
     const SETTINGS: &'static [Setting] = LockConfig::SETTINGS;
+    /// A `design` applies only to systems with its nodes. No random `ttl` exceeds 3 s.
+    const STRICT: &'static [Strict] = &[
+        Strict::under(TIMELY_FAULTS).with_fields(&[
+            ("config.design", "set-nx-ex"),
+            ("config.fencing", "true"),
+            ("config.restart_delay", "3s"),
+        ]),
+        Strict::under(TIMELY_FAULTS).with_fields(&[
+            ("config.design", "redlock"),
+            ("config.fencing", "true"),
+            ("config.restart_delay", "3s"),
+        ]),
+        Strict::under(TIMELY_FAULTS)
+            .with_fields(&[("config.design", "database"), ("config.fencing", "true")]),
+        // A late reply can hide the expiry of a session from its client.
+        Strict::under(&["partition", "crash", "kill-process", "crash-in-step", "torn-write"])
+            .with_fields(&[
+                ("config.design", "zookeeper"),
+                ("config.fencing", "true"),
+                ("config.recognizes_own", "true"),
+            ]),
+    ];
 
     fn invariants() -> Vec<Box<dyn Invariant<LockNode>>> {
         invariants::all()

@@ -35,7 +35,7 @@ pub use state::{Disk, Record};
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeId, NodeList,
-    Protocol, Setting, SetupError, SetupPart, Spellings,
+    Protocol, Setting, SetupError, SetupPart, Spellings, Strict,
 };
 
 use crate::kit::time_bounds::Delays;
@@ -69,6 +69,7 @@ impl Protocol for Mvcc {
     const ROLES: &'static [&'static str] = &["server", "client"];
     const SPELLINGS: Spellings = config::SPELLINGS;
     const SETTINGS: &'static [Setting] = MvccConfig::SETTINGS;
+    const STRICT: &'static [Strict] = &[Strict::ANY_FAULT];
 
     fn invariants() -> Vec<Box<dyn Invariant<MvccNode>>> {
         invariants::all()

@@ -37,7 +37,7 @@ pub use state::{Change, Disk, Proposal, Proposals, Value};
 
 use sim_engine::{
     DiskSpec, Duration, Exemption, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList,
-    Protocol, Setting, SetupError,
+    Protocol, Setting, SetupError, Strict,
 };
 
 use crate::kit::{REFUSALS, ServiceNode, without};
@@ -70,6 +70,7 @@ impl Protocol for Paxos {
         &["proposer", "acceptor", "learner", "preparing", "proposing", "decided"];
     const SETTINGS: &'static [Setting] = config::SINGLE_SETTINGS;
     const COMMANDS: &'static [&'static str] = &[r#"{"propose": {}}"#];
+    const STRICT: &'static [Strict] = &[Strict::ANY_FAULT];
 
     fn invariants() -> Vec<Box<dyn Invariant<PaxosNode>>> {
         invariants::single()
@@ -130,6 +131,7 @@ impl Protocol for MultiPaxos {
         &["proposer", "acceptor", "learner", "preparing", "leader", "client"];
     const SETTINGS: &'static [Setting] = config::MULTI_SETTINGS;
     const COMMANDS: &'static [&'static str] = Paxos::COMMANDS;
+    const STRICT: &'static [Strict] = &[Strict::ANY_FAULT];
 
     fn invariants() -> Vec<Box<dyn Invariant<PaxosNode>>> {
         invariants::multi()

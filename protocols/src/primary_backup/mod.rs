@@ -34,7 +34,7 @@ pub use state::{Change, Disk, Position, View};
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
-    Setting, SetupError, SetupPart,
+    Setting, SetupError, SetupPart, Strict,
 };
 
 use crate::kit::time_bounds::Delays;
@@ -63,6 +63,23 @@ impl Protocol for PrimaryBackup {
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] = &["backup", "primary", "expired", "manager", "client"];
     const SETTINGS: &'static [Setting] = BackupConfig::SETTINGS;
+    /// No random drift exceeds this bound.
+    const STRICT: &'static [Strict] = &[
+        Strict::ANY_FAULT.with_fields(&[
+            ("config.acknowledgment", "semi-sync"),
+            ("config.ack_timeout", "null"),
+            ("config.promotion", "quorum"),
+            ("config.wait_point", "after-sync"),
+            ("config.leases", "true"),
+            ("config.drift_bound", "25%"),
+        ]),
+        Strict::ANY_FAULT.with_fields(&[
+            ("config.acknowledgment", "full-sync"),
+            ("config.wait_point", "after-sync"),
+            ("config.leases", "true"),
+            ("config.drift_bound", "25%"),
+        ]),
+    ];
 
     fn invariants() -> Vec<Box<dyn Invariant<BackupNode>>> {
         invariants::all()

@@ -10,6 +10,8 @@ pub(super) const ANY_PROMOTE: Mutant = Mutant("semi-sync-any-promote");
 pub(super) const SELF_SHRINK: Mutant = Mutant("full-sync-self-shrink");
 pub(super) const ACCEPT_OLD_TERM: Mutant = Mutant("replica-accept-old-term");
 pub(super) const NO_TRUNCATION: Mutant = Mutant("backup-keeps-divergent-log");
+pub(super) const EARLY_FALLBACK: Mutant = Mutant("semi-sync-early-fallback");
+pub(super) const ENDLESS_FALLBACK: Mutant = Mutant("semi-sync-never-resumes");
 
 const OVERLAP: &[&str] = &["single-primary", "linearizability"];
 const LOSS: &[&str] = &["acknowledged-writes-survive", "linearizability"];
@@ -36,4 +38,6 @@ pub(super) const ALL: &[MutantInfo] = &[
         "a backup keeps entries that the new primary does not have",
         &["backups-catch-up", "requests-answered"],
     ),
+    bug(EARLY_FALLBACK, "the primary falls back before a write has waited for `ack_timeout`", LOSS),
+    bug(ENDLESS_FALLBACK, "the primary stays asynchronous after its backups have caught up", LOSS),
 ];

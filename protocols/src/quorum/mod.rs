@@ -54,11 +54,11 @@ pub use state::{Record, Register, Registers, Version};
 
 use sim_engine::{
     DiskSpec, Duration, Exemption, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList,
-    Protocol, Setting, SetupError,
+    Protocol, Setting, SetupError, Strict,
 };
 
 use crate::kit::time_bounds::Delays;
-use crate::kit::{ClientTimer, REQUESTS_ANSWERED, ServiceNode};
+use crate::kit::{ClientTimer, ServiceNode};
 
 /// A replica or a client.
 pub type QuorumNode = ServiceNode<Replica>;
@@ -83,6 +83,12 @@ impl Protocol for Quorum {
     const TIMERS: &'static [&'static str] = ClientTimer::NAMES;
     const ROLES: &'static [&'static str] = &["replica", "client"];
     const SETTINGS: &'static [Setting] = QuorumConfig::SETTINGS;
+    const STRICT: &'static [Strict] = &[Strict::under(sim_engine::SURVIVED).with_fields(&[
+        ("config.reads", "write-back"),
+        ("config.versions", "read"),
+        ("config.write_quorum", "null"),
+        ("config.read_quorum", "null"),
+    ])];
 
     fn invariants() -> Vec<Box<dyn Invariant<QuorumNode>>> {
         invariants::all()
@@ -112,10 +118,6 @@ impl Protocol for Quorum {
 
     fn exemptions(config: &QuorumConfig, _: &[&str]) -> Vec<Exemption> {
         let mut exemptions = Vec::new();
-        if config.reads == Reads::Confirmed {
-            let reason = "after a partial write, a read that waits for W equal copies never ends";
-            exemptions.push(Exemption { invariant: REQUESTS_ANSWERED.name, reason });
-        }
         if !config.read_repair {
             let reason = "without read repair, a replica that has missed a write stays behind";
             exemptions.push(Exemption { invariant: invariants::CONVERGENCE.name, reason });

@@ -38,7 +38,7 @@ pub use state::{Change, Copies, Copy, Disk, Version};
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, Mutant, MutantInfo, NodeList,
-    Protocol, Setting,
+    Protocol, Setting, Strict,
 };
 
 use crate::kit::time_bounds::Delays;
@@ -104,6 +104,7 @@ impl Protocol for QuorumPrimary {
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] = &["replica", "candidate", "primary", "client"];
     const SETTINGS: &'static [Setting] = PrimaryConfig::SETTINGS;
+    const STRICT: &'static [Strict] = &[Strict::ANY_FAULT];
 
     fn invariants() -> Vec<Box<dyn Invariant<PrimaryNode>>> {
         invariants::all()

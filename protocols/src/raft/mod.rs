@@ -192,6 +192,7 @@ impl Protocol for Raft {
     const RECORDED: &'static [sim_engine::Recorded] = &[recorded::ETCD];
     const SETTINGS: &'static [Setting] = random::SETTINGS;
     const COMMANDS: &'static [&'static str] = random::COMMANDS;
+    const STRICT: &'static [sim_engine::Strict] = random::STRICT;
     const SPELLINGS: sim_engine::Spellings = spellings::ETCD;
 
     fn invariants() -> Vec<Box<dyn Invariant<RaftNode>>> {

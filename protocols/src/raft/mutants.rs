@@ -82,6 +82,10 @@ pub const WRITES_AFTER_FAILURE: Mutant = Mutant("writes-after-failed-sync");
 pub const ACTIVE_FOREVER: Mutant = Mutant("active-forever");
 /// A pre-candidate ignores the leader of its own term.
 pub const PRE_CANDIDATE_IGNORES_LEADER: Mutant = Mutant("pre-candidate-ignores-leader");
+/// With CheckQuorum, a follower adopts the term of a candidate although it has a leader.
+pub(super) const HEARS_CANDIDATES: Mutant = Mutant("hears-candidates");
+/// The etcd server takes peers that reply for disconnected.
+pub(super) const ALWAYS_UNHEALTHY: Mutant = Mutant("always-unhealthy");
 
 /// All mutants.
 pub(super) const ALL: &[MutantInfo] = &[
@@ -253,5 +257,15 @@ pub(super) const ALL: &[MutantInfo] = &[
         PRE_CANDIDATE_IGNORES_LEADER,
         "a pre-candidate ignores the leader of its own term",
         &["followers-catch-up"],
+    ),
+    bug(
+        HEARS_CANDIDATES,
+        "with CheckQuorum, a follower adopts the term of a candidate although it has a leader",
+        &["leader-is-kept"],
+    ),
+    bug(
+        ALWAYS_UNHEALTHY,
+        "the etcd server takes peers that reply for disconnected",
+        &["refusals-have-cause"],
     ),
 ];

@@ -1,8 +1,9 @@
 //! Random settings of Raft.
 
-use sim_engine::{Exemption, Setting};
+use sim_engine::{Exemption, SURVIVED, Setting, Strict};
 
 use super::config::{RaftConfig, Reads};
+use crate::kit::without;
 
 /// The fields of the configuration.
 pub(super) const SETTINGS: &[Setting] = &[
@@ -40,6 +41,21 @@ pub(super) const COMMANDS: &[&str] = &[
     r#"{"join": {"remove": ["{server}"], "leave_by_hand": true}}"#,
     r#"{"leave": {}}"#,
     r#"{"snapshot": {}}"#,
+];
+
+/// The faults under which a lease lasts as long at its leader as at the followers.
+const TRUE_CLOCKS: &[&str] = &without::<20>(SURVIVED, &["clock-drift"]);
+
+/// The conditions under which Raft promises everything.
+pub(super) const STRICT: &[Strict] = &[
+    Strict::ANY_FAULT.with_fields(&[("config.reads", "log")]),
+    Strict::ANY_FAULT.with_fields(&[("config.reads", "read-index")]),
+    Strict::under(TRUE_CLOCKS).with_commands(COMMANDS).with_fields(&[("config.reads", "lease")]),
+    // Without a silent voter, etcd must accept changes of its members.
+    Strict::under(&["duplicate"])
+        .with_commands(COMMANDS)
+        .with_fields(&[("config.profile", "etcd"), ("config.etcd_server", "true")])
+        .calm(),
 ];
 
 /// The invariants of reads.

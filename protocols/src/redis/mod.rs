@@ -234,7 +234,7 @@ impl Protocol for RedisReplication {
     const ABOUT: &'static str = "a master sends its writes to replicas after it replied";
     const LEXICON: Lexicon =
         Lexicon { epoch: "origin of the history", epoch_sign: "", cells: "Stream" };
-    const INVARIANTS: &'static [InvariantInfo] = invariants::INFO;
+    const INVARIANTS: &'static [InvariantInfo] = invariants::WITH_CLIENTS;
     const REFUSALS: &'static [&'static str] = client::REFUSALS;
     const MUTANTS: &'static [MutantInfo] = mutants::ALL;
     const FACTS: &'static [&'static str] = Fact::NAMES;
@@ -245,11 +245,12 @@ impl Protocol for RedisReplication {
     const SETTINGS: &'static [sim_engine::Setting] = RedisConfig::SETTINGS;
     const COMMANDS: &'static [&'static str] = random::COMMANDS;
     const INCIDENTS: &'static [&'static str] = random::REPLICATION_INCIDENTS;
+    const STRICT: &'static [sim_engine::Strict] = random::REPLICATION_STRICT;
     const SPELLINGS: sim_engine::Spellings = spellings::REDIS;
     const KEEPS_ADDRESSES: bool = true;
 
     fn invariants() -> Vec<Box<dyn Invariant<Self::Node>>> {
-        invariants::all()
+        invariants::with_clients()
     }
 
     fn check(config: &RedisConfig) -> Result<(), String> {

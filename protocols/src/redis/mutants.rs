@@ -43,6 +43,18 @@ pub const REVERSE_BACKLOG: Mutant = Mutant("reverse-backlog");
 pub const FLUSH_ON_PROMOTION: Mutant = Mutant("flush-on-promotion");
 /// A master measures the lag of a replica from its own last ping.
 pub const LAG_FROM_PING: Mutant = Mutant("lag-from-ping");
+/// A master with `appendfsync always` replies before its file is synced.
+pub const REPLY_BEFORE_FSYNC: Mutant = Mutant("reply-before-fsync");
+/// A server continues its append-only file after a failed write.
+pub const IGNORE_APPEND_ERROR: Mutant = Mutant("ignore-append-error");
+/// A server confirms `REPLICAOF` and keeps its role.
+pub const IGNORE_REPLICAOF: Mutant = Mutant("ignore-replicaof");
+/// `CLIENT PAUSE` does not end after its time.
+pub const ENDLESS_PAUSE: Mutant = Mutant("endless-pause");
+/// A master that has restarted refuses all writes with `LOADING`.
+pub const LOADING_AFTER_RESTART: Mutant = Mutant("loading-after-restart");
+/// A server that has restarted answers no client.
+pub const SILENT_AFTER_RESTART: Mutant = Mutant("silent-after-restart");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
@@ -140,6 +152,32 @@ pub const ALL: &[MutantInfo] = &[
         LAG_FROM_PING,
         "a master measures the lag of a replica from its own last ping",
         &["bounded-replica-lag"],
+    ),
+    bug(
+        REPLY_BEFORE_FSYNC,
+        "a master with appendfsync always replies before its file is synced",
+        &["acknowledged-writes-survive"],
+    ),
+    bug(
+        IGNORE_APPEND_ERROR,
+        "a server continues its append-only file after a failed write",
+        &["acknowledged-writes-survive"],
+    ),
+    bug(
+        IGNORE_REPLICAOF,
+        "a server confirms REPLICAOF and keeps its role",
+        &["commands-take-effect"],
+    ),
+    bug(ENDLESS_PAUSE, "CLIENT PAUSE does not end after its time", &["commands-take-effect"]),
+    bug(
+        LOADING_AFTER_RESTART,
+        "a master that has restarted refuses all writes with LOADING",
+        &["operations-succeed"],
+    ),
+    bug(
+        SILENT_AFTER_RESTART,
+        "a server that has restarted answers no client",
+        &["requests-answered", "operations-succeed"],
     ),
 ];
 

@@ -1,5 +1,7 @@
 //! Random commands and incidents of the Redis family.
 
+use sim_engine::Strict;
+
 /// The actions of an administrator who sends a command to one server.
 macro_rules! command {
     ($line:literal) => {
@@ -28,10 +30,25 @@ const INCIDENTS: &[&str] = &[
     command!("CONFIG SET min-replicas-to-write 1 repl-backlog-size 16kb"),
 ];
 
-/// The same, and a change of the master by hand.
+/// The conditions under which plain replication loses no write. Both are calm: a master that stays
+/// down keeps the writes that its replicas lack.
+pub(in crate::redis) const REPLICATION_STRICT: &[Strict] = &[
+    // The master never changes, and restarts with all writes.
+    Strict::under(&["crash", "kill-process", "partition", "cut", "loss", "pause", "slow-disk"])
+        .with_commands(&[r#""CLIENT KILL TYPE replica""#, r#""CLIENT PAUSE 2500 WRITE""#])
+        .with_fields(&[("config.appendonly", "true"), ("config.appendfsync", "always")])
+        .calm(),
+    // No process ends, and a master hands over only to a replica with all writes.
+    Strict::under(&["partition", "cut", "delay", "loss", "pause"])
+        .with_commands(&[r#""FAILOVER TIMEOUT 1000""#, r#""CONFIG SET appendonly yes""#])
+        .calm(),
+];
+
+/// What can happen to any server, a change of the master by hand, and an exit that waits.
 pub(in crate::redis) const REPLICATION_INCIDENTS: &[&str] = &{
-    let mut all = [command!("REPLICAOF {server}"); INCIDENTS.len() + 2];
+    let mut all = [command!("REPLICAOF {server}"); INCIDENTS.len() + 3];
     all[INCIDENTS.len()] = command!("REPLICAOF NO ONE");
+    all[INCIDENTS.len() + 1] = r#"[{"admin": {"node": "leader", "command": "SHUTDOWN"}}]"#;
     all.split_at_mut(INCIDENTS.len()).0.copy_from_slice(INCIDENTS);
     all
 };

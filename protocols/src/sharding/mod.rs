@@ -47,7 +47,7 @@ pub use state::{Change, Disk, Plan, Record, Stage};
 
 use sim_engine::{
     DiskSpec, Duration, Exemption, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList,
-    Protocol, SURVIVED, Setting, SetupError, SetupPart,
+    Protocol, SURVIVED, Setting, SetupError, SetupPart, Strict,
 };
 
 use crate::kit::time_bounds::Delays;
@@ -82,6 +82,9 @@ impl Protocol for Sharding {
         &without::<18>(SURVIVED, &["torn-write", "clock-offset", "clock-step"]);
     const COMMANDS: &'static [&'static str] =
         &[r#"{"add": ["{server}", "{server}"]}"#, r#"{"remove": ["{server}"]}"#];
+    /// The steps of a scenario can write servers off; the random commands do not.
+    const STRICT: &'static [Strict] =
+        &[Strict::under(Self::SURVIVES).with_commands(Self::COMMANDS)];
 
     fn invariants() -> Vec<Box<dyn Invariant<ShardingNode>>> {
         invariants::all()

@@ -32,7 +32,7 @@ pub use server::Host;
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
-    Recorded, Setting, SetupError, Spellings,
+    Recorded, Setting, SetupError, Spellings, Strict,
 };
 
 use crate::kit::ServiceNode;
@@ -87,6 +87,9 @@ impl Protocol for Vrrp {
     ];
     const COMMANDS: &'static [&'static str] =
         &[r#""stop""#, r#""kill""#, r#""start""#, r#""fail-service""#, r#""repair-service""#];
+    /// If no message is lost or overtaken, the last gratuitous ARP is that of the master.
+    const STRICT: &'static [Strict] =
+        &[Strict::under(&["crash", "kill-process"]).with_fields(&[("network.delay", "1ms")])];
 
     fn invariants() -> Vec<Box<dyn Invariant<VrrpNode>>> {
         invariants::all()

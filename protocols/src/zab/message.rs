@@ -119,7 +119,7 @@ pub enum Message {
     #[message(routine)]
     Ping,
     /// The learner is alive, and so are these sessions.
-    #[message(routine)]
+    #[message(routine, topics = super::topics::SESSIONS)]
     PingReply { sessions: Vec<Session> },
     /// A learner forwards the request of a client.
     #[message(label = call, bytes = 64)]

@@ -177,6 +177,7 @@ impl Protocol for Zab {
     const RECORDED: &'static [Recorded] = &[recorded::ZOOKEEPER];
     const SPELLINGS: sim_engine::Spellings = config::SPELLINGS;
     const SETTINGS: &'static [Setting] = ZabConfig::SETTINGS;
+    const STRICT: &'static [sim_engine::Strict] = &[sim_engine::Strict::ANY_FAULT];
 
     fn invariants() -> Vec<Box<dyn Invariant<ZabNode>>> {
         invariants::all()

@@ -53,6 +53,12 @@ pub const NO_CALL_BACK: Mutant = Mutant("no-call-back");
 pub const EXPIRES_EARLY: Mutant = Mutant("expires-early");
 /// A leader counts a learner as long as its link is not closed.
 pub const KEEPS_SILENT_LEARNERS: Mutant = Mutant("keeps-silent-learners");
+/// A new leader does not watch the sessions of earlier epochs.
+pub(super) const FORGETS_SESSIONS: Mutant = Mutant("forgets-sessions");
+/// A learner leaves the sessions of its clients out of its replies to pings.
+pub(super) const OMITS_SESSIONS: Mutant = Mutant("omits-sessions");
+/// A leader chooses its epoch without the accepted epochs of its learners.
+pub(super) const OWN_EPOCH_ONLY: Mutant = Mutant("own-epoch-only");
 
 const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
     MutantInfo { mutant, about, class: MutantClass::Bug, violates }
@@ -176,5 +182,20 @@ pub(super) const ALL: &[MutantInfo] = &[
         KEEPS_SILENT_LEARNERS,
         "a leader counts a silent learner as long as its link is not closed",
         &["leader-established", "servers-rejoin", "requests-answered"],
+    ),
+    bug(
+        FORGETS_SESSIONS,
+        "a new leader does not watch the sessions of earlier epochs",
+        &["sessions-end"],
+    ),
+    bug(
+        OMITS_SESSIONS,
+        "a learner leaves the sessions of its clients out of its replies to pings",
+        &["ephemeral-lifetime"],
+    ),
+    bug(
+        OWN_EPOCH_ONLY,
+        "a leader chooses its epoch without the accepted epochs of its learners",
+        &["servers-rejoin", "leader-established", "requests-answered"],
     ),
 ];

@@ -1,4 +1,4 @@
-//! The topics of facts, by which invariants select them.
+//! The topics of facts and messages, by which invariants select them.
 
 use sim_engine::Topics;
 
@@ -12,5 +12,5 @@ pub(super) const COMMITS: Topics = Topics::one(2);
 pub(super) const APPLIES: Topics = Topics::one(3);
 /// Replies to clients and events of watches.
 pub(super) const REPLIES: Topics = Topics::one(4);
-/// Expired sessions and deleted ephemeral nodes.
+/// Expired sessions and deleted ephemeral nodes, and the message that reports signs of life.
 pub(super) const SESSIONS: Topics = Topics::one(5);

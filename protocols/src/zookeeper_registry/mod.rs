@@ -22,7 +22,7 @@ pub use config::ZookeeperRegistryConfig;
 use sim_engine::embed::Embedding;
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
-    Setting, SetupError, Spellings,
+    Setting, SetupError, Spellings, Strict,
 };
 
 use self::client::Lookups;
@@ -119,6 +119,7 @@ impl Protocol for ZookeeperRegistry {
     const SPELLINGS: Spellings = config::SPELLINGS;
     const SETTINGS: &'static [Setting] = ZookeeperRegistryConfig::SETTINGS;
     const INCIDENTS: &'static [&'static str] = registry::INCIDENTS;
+    const STRICT: &'static [Strict] = &[Strict::ANY_FAULT];
 
     fn invariants() -> Vec<Box<dyn Invariant<RegistryNode>>> {
         invariants::all()

@@ -29,5 +29,5 @@ pub use replicated::{
     Durability, ElectionSafety, LeaderCompleteness, Milestone, Replicated, ReplicatedService,
     StateMachineSafety,
 };
-pub use success::{OPERATIONS_SUCCEED, OperationsSucceed, keys_of};
+pub use success::{OPERATIONS_SUCCEED, OperationsSucceed};
 pub use survivors::{DISKLESS_FAULTS, unsettled};

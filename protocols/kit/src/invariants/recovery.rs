@@ -8,7 +8,6 @@ use sim_engine::{
     OperationRecord, Phase, Reads, Recovery, Violation,
 };
 
-use super::success::has_condition;
 use crate::service::{Service, ServiceNode};
 
 /// A node type whose protocol makes progress under certain conditions. A [`Service`] implements
@@ -30,7 +29,7 @@ pub trait Recovers: Node {
 
     /// Returns `true` if an operation can fail for this reason in a system without faults.
     fn may_fail(_recovery: &Recovery<'_, Self>, record: &OperationRecord, _reason: &str) -> bool {
-        has_condition(&record.operation)
+        record.operation.has_condition()
     }
 }
 
@@ -55,7 +54,7 @@ pub trait RecoveringService: Service {
         record: &OperationRecord,
         _reason: &str,
     ) -> bool {
-        has_condition(&record.operation)
+        record.operation.has_condition()
     }
 }
 

@@ -57,37 +57,6 @@ struct Attempts<'h> {
     has_late_success: bool,
 }
 
-/// Returns the keys of an operation.
-pub fn keys_of(operation: &Operation) -> impl Iterator<Item = Key> + use<> {
-    let (first, second) = match *operation {
-        Operation::Read { key }
-        | Operation::Write { key, .. }
-        | Operation::Cas { key, .. }
-        | Operation::Append { key, .. }
-        | Operation::Increment { key }
-        | Operation::Acquire { lock: key }
-        | Operation::Release { lock: key } => (Some(key), None),
-        Operation::Transfer { from, to, .. } => (Some(from), Some(to)),
-        Operation::Custom(_) => (operation.deleted_key(), None),
-    };
-    first.into_iter().chain(second)
-}
-
-/// Returns `true` if the data can let an operation fail, as a `cas` that finds another value.
-pub(super) fn has_condition(operation: &Operation) -> bool {
-    match operation {
-        Operation::Read { .. }
-        | Operation::Write { .. }
-        | Operation::Append { .. }
-        | Operation::Increment { .. } => false,
-        Operation::Cas { .. }
-        | Operation::Acquire { .. }
-        | Operation::Release { .. }
-        | Operation::Transfer { .. } => true,
-        Operation::Custom(_) => operation.deleted_key().is_none(),
-    }
-}
-
 fn attempts<'h, N: Recovers>(recovery: &Recovery<'h, N>) -> BTreeMap<Class, Attempts<'h>> {
     let settled = recovery.window.since + N::settling_time(recovery);
     let operations = &recovery.history.operations;
@@ -101,7 +70,7 @@ fn attempts<'h, N: Recovers>(recovery: &Recovery<'h, N>) -> BTreeMap<Class, Atte
             Ending::Failed(_) | Ending::Unknown(_) => false,
         };
         let is_update = !matches!(record.operation, Operation::Read { .. });
-        for key in keys_of(&record.operation).map(Some).chain([None]) {
+        for key in record.operation.keys().map(Some).chain([None]) {
             let attempts = classes.entry(Class { is_update, key }).or_default();
             if has_succeeded {
                 attempts.failed.clear();

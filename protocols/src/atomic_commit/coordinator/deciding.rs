@@ -9,7 +9,7 @@ use super::{Coordinator, Phase};
 use crate::atomic_commit::config::Presumption;
 use crate::atomic_commit::facts::{Fact, Reason};
 use crate::atomic_commit::message::{Message, Verdict, Vote};
-use crate::atomic_commit::mutants::{DECISION_BEFORE_FORCE, FORGET_EARLY};
+use crate::atomic_commit::mutants::{ABORT_NOT_SENT, DECISION_BEFORE_FORCE, FORGET_EARLY};
 use crate::atomic_commit::roles::Alarm;
 use crate::atomic_commit::state::{Decision, Plan, Record, Txn};
 use crate::atomic_commit::{Cx, Out};
@@ -121,6 +121,9 @@ impl Coordinator {
         let Phase::Decided(decision) = active.phase else { return };
         for participant in &active.missing {
             let message = Message::decision(txn, decision);
+            if cx.mutant(ABORT_NOT_SENT) && decision == Decision::Abort {
+                continue;
+            }
             if cx.mutant(DECISION_BEFORE_FORCE) {
                 out.send_now(*participant, message);
             } else {

@@ -7,12 +7,12 @@ use sim_engine::{
 
 use super::{Table, participant};
 use crate::atomic_commit::CommitNode;
-use crate::atomic_commit::config::{Config, Variant};
+use crate::atomic_commit::config::{Config, Phases, Variant};
 use crate::atomic_commit::facts::{Fact, Source};
 use crate::atomic_commit::message::Message;
 use crate::atomic_commit::participant::Doubt;
 use crate::atomic_commit::roles::CommitRole;
-use crate::atomic_commit::state::{Log, Plan, Txn};
+use crate::atomic_commit::state::{Log, Plan, PreDecision, Txn};
 use crate::kit::{Checked, FactInvariant, too_slow};
 
 /// A participant holds its locks from its yes vote to the decision.
@@ -99,7 +99,8 @@ pub(in crate::atomic_commit) fn decision_time(
     config.doubt_max.max((waits + messages + syncs).times(ROUNDS))
 }
 
-/// When all nodes have been up for `doubt_max`, no participant is in doubt (AC5).
+/// When all nodes have been up for `doubt_max`, no participant is in doubt (AC5). With three
+/// phases, the participants that can take over are enough.
 ///
 /// Three-phase commit does not guarantee this after all participants have failed: only the last to
 /// fail could decide, and it is unknown which one that was.
@@ -136,6 +137,25 @@ impl Termination {
             .filter(|_| needs_replies)
     }
 
+    /// Returns `true` if a participant of three-phase commit needs no node that is down.
+    fn can_take_over(&self, end: &End<'_, CommitNode>, plan: &Plan, doubt: &Doubt) -> bool {
+        let config = end.config();
+        if config.phases == Phases::Two || doubt.is_recovering() {
+            return false;
+        }
+        if config.variant != Variant::Quorum {
+            return true;
+        }
+        let up = plan.participants().filter(|id| self.is_up(*id, end.at));
+        let logged = up.filter_map(|id| end.durable(id).doubts.get(plan.txn));
+        let states: Vec<PreDecision> = logged.map(|doubt| doubt.pre_decision).collect();
+        // Those on opposite sides count for no common quorum (Skeen 1982).
+        let is_split = states.contains(&PreDecision::PreCommitted)
+            && states.contains(&PreDecision::PreAborted);
+        let (commit, abort) = config.quorums(plan.branches.len());
+        !is_split && states.len() >= commit.max(abort)
+    }
+
     fn check(
         &self,
         end: &End<'_, CommitNode>,
@@ -144,10 +164,20 @@ impl Termination {
         since: Instant,
     ) -> Result<(), Violation> {
         let waited = end.at - since;
-        let long = waited >= self.long_enough;
-        let all_nodes = plan.participants().chain([plan.coordinator]);
-        if !long || !all_nodes.into_iter().all(|id| self.is_up(id, end.at)) {
+        if waited < self.long_enough || !self.is_up(id, end.at) {
             return Ok(());
+        }
+        let name = end.node_list().name(id);
+        let mut all_nodes = plan.participants().chain([plan.coordinator]);
+        if !all_nodes.all(|id| self.is_up(id, end.at)) {
+            if !self.can_take_over(end, plan, doubt) {
+                return Ok(());
+            }
+            let why = format!(
+                "{name} has been in doubt about {txn} for {waited}, although enough participants \
+                 are up to decide"
+            );
+            return Err(Violation::new(why, []));
         }
         let is_decided = |log: &Log| log.outcomes.of(txn).is_some();
         let can_decide = |id: NodeId| {
@@ -159,7 +189,6 @@ impl Termination {
         if doubt.is_recovering() && !plan.participants().any(can_decide) {
             return Ok(());
         }
-        let name = end.node_list().name(id);
         let why =
             format!("{name} has been in doubt about {txn} for {waited}, although all nodes are up");
         Err(Violation::new(why, []))

@@ -5,6 +5,8 @@ mod balance;
 mod decisions;
 mod doubts;
 mod history;
+mod limits;
+mod progress;
 mod rejoin;
 mod suspicions;
 mod votes;
@@ -18,15 +20,18 @@ pub use votes::{AbortValidity, CommitValidity};
 
 use sim_engine::{Effect, End, EventId, Invariant, InvariantInfo, Look, NodeId};
 
+use self::limits::WithLimits;
 use self::rejoin::NodesRejoin;
-use self::suspicions::WithLimits;
 use super::{CommitNode, Server};
 use crate::atomic_commit::config::Phases;
 use crate::atomic_commit::facts::Fact;
 use crate::atomic_commit::message::Message;
 use crate::atomic_commit::participant::Participant;
 use crate::atomic_commit::state::{Log, Txn};
-use crate::kit::{LINEARIZABILITY, copyable, copyable_fact, liveness, safety};
+use crate::kit::{
+    LINEARIZABILITY, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered,
+    copyable, copyable_fact, liveness, safety,
+};
 
 const AGREEMENT: InvariantInfo = safety(
     "agreement",
@@ -91,6 +96,8 @@ pub(super) const INFO_2: &[InvariantInfo] = &[
     NON_BLOCKING,
     LINEARIZABILITY,
     NODES_REJOIN,
+    REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
     NO_UNILATERAL_DECISION,
 ];
 
@@ -113,6 +120,8 @@ pub(super) fn of(phases: Phases) -> Vec<Box<dyn Invariant<CommitNode>>> {
         copyable_fact::<_, NonBlocking>(),
         copyable(LinearizableTransactions::default()),
         copyable(NodesRejoin::default()),
+        copyable(RequestsAnswered::default()),
+        copyable(OperationsSucceed::default()),
     ];
     if phases == Phases::Two {
         all.push(copyable(NoUnilateralDecision::default()));

@@ -6,10 +6,10 @@
 use std::sync::Arc;
 
 use sim_engine::{
-    Delivery, End, EventId, Invariant, Key, Look, Meaning, Moment, NodeId, Reads, Violation,
+    Delivery, Duration, End, EventId, Instant, Key, Look, MachineTimes, Moment, NodeId, Reads,
 };
 
-use super::decisions::{decision, stated};
+use super::decisions::decision;
 use super::{Output, final_log, log_of, outputs, slot};
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::{Config, Phases, Variant};
@@ -24,10 +24,12 @@ const OWN_TIMEOUT: &str =
 pub(super) const UNBOUND_VOTE: &str =
     "a yes without locks and without a record does not bind the participant";
 
+/// The start of each node that is up.
+type Started = VecMap<NodeId, EventId>;
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct Suspicions {
-    /// The start of each node that is up.
-    started: VecMap<NodeId, EventId>,
+    started: Started,
     cases: Vec<Case>,
 }
 
@@ -49,6 +51,11 @@ struct Case {
     /// The first yes of each participant.
     voters: VecMap<NodeId, EventId>,
     prepared: Vec<NodeId>,
+    /// The participants to which the coordinator has sent its decision.
+    told: Vec<NodeId>,
+    /// When the coordinator began it, and when the last participant first voted yes.
+    began_at: Instant,
+    voted_at: Instant,
     has_commit: bool,
     limit: Option<&'static str>,
 }
@@ -68,6 +75,26 @@ struct Awaited {
     participant: NodeId,
     is_pre_commit: bool,
     sent: EventId,
+    /// The leader has set its timer at this time or later.
+    since: Instant,
+}
+
+/// A node at the time of a step, for the question whether a timeout of its settings has elapsed.
+#[derive(Clone, Copy, Debug)]
+struct Timing<'a> {
+    now: Instant,
+    machine: MachineTimes,
+    config: &'a Config,
+}
+
+impl<'a> Timing<'a> {
+    fn of(look: &Look<'a, CommitNode>) -> Self {
+        Self { now: look.at, machine: look.machine(look.node), config: look.config() }
+    }
+
+    fn has_waited(self, since: Instant, timeout: Duration) -> bool {
+        self.now.since(since) >= timeout || self.machine.had_clock_fault(since)
+    }
 }
 
 impl Suspicions {
@@ -149,21 +176,39 @@ impl Suspicions {
         }
         for (event, output) in outputs(look) {
             match output {
-                Output::Sent(to, message) => self.note_message((look.node, to), message, event),
-                Output::Emitted(fact) => self.note_fact(look.node, fact, event),
+                Output::Sent(to, message) => self.note_message(look, to, message, event),
+                Output::Emitted(fact) => self.note_fact(look, fact, event),
             }
         }
         if look.moment == Moment::Crash {
-            self.note_crash(look.node, look.config());
+            self.note_crash(look.node, Timing::of(look));
         }
     }
 
-    fn note_message(&mut self, (from, to): (NodeId, NodeId), message: &Message, sent: EventId) {
+    fn note_message(
+        &mut self,
+        look: &Look<'_, CommitNode>,
+        to: NodeId,
+        message: &Message,
+        sent: EventId,
+    ) {
+        let from = look.node;
         let (txn, is_pre_commit) = match message {
             Message::Inquire { plan, leads: true } => (plan.txn, false),
             Message::PreCommit(plan) => (plan.txn, true),
             Message::Vote { txn, vote: Vote::Yes(_) } => {
-                slot(&mut self.cases, *txn).voters.entry(from).or_insert(sent);
+                let case = slot(&mut self.cases, *txn);
+                if !case.voters.contains_key(&from) && !case.has_sent_pre_commit {
+                    case.voted_at = look.at;
+                }
+                case.voters.entry(from).or_insert(sent);
+                return;
+            }
+            Message::Commit(txn) | Message::Abort(txn) => {
+                let case = slot(&mut self.cases, *txn);
+                if case.plan.as_ref().is_some_and(|plan| plan.coordinator == from) {
+                    case.told.push(to);
+                }
                 return;
             }
             _ => return,
@@ -171,31 +216,48 @@ impl Suspicions {
         let case = slot(&mut self.cases, txn);
         case.has_sent_pre_commit |= is_pre_commit;
         if case.plan.as_ref().is_some_and(|plan| plan.branch(to).is_some()) {
-            case.awaited.push(Awaited { leader: from, participant: to, is_pre_commit, sent });
+            // A message that has waited for the disk is younger than its timer.
+            let since = match (look.synced.is_empty(), is_pre_commit) {
+                (true, _) => look.at,
+                (false, true) => case.voted_at,
+                (false, false) => case.began_at,
+            };
+            case.awaited.push(Awaited {
+                leader: from,
+                participant: to,
+                is_pre_commit,
+                sent,
+                since,
+            });
         }
     }
 
-    fn note_fact(&mut self, node: NodeId, fact: &Fact, event: EventId) {
+    fn note_fact(&mut self, look: &Look<'_, CommitNode>, fact: &Fact, event: EventId) {
+        let node = look.node;
         let Self { started, cases } = self;
         match fact {
             Fact::Began { plan } => {
                 let case = slot(cases, plan.txn);
                 case.plan = Some(Arc::clone(plan));
+                case.began_at = look.at;
                 case.leaders.push((node, event));
             }
             Fact::Prepared { txn, .. } => slot(cases, *txn).prepared.push(node),
             Fact::TookOver { txn, .. } => {
                 let case = slot(cases, *txn);
-                case.has_rivals |= case.has_other_leader(node, started);
+                case.has_rivals |=
+                    case.has_other_leader(node, started) && case.is_overdue(Timing::of(look));
                 case.leaders.push((node, event));
             }
             Fact::Decided { txn, why, .. } if ignores_silent_nodes(why) => {
                 let case = slot(cases, *txn);
-                case.limit = case.limit.or(case.suspects(node, started).then_some(SUSPICION));
+                if case.suspects(node, started, Timing::of(look)) {
+                    case.limit.get_or_insert(SUSPICION);
+                }
             }
             Fact::Done { txn, by: Source::Timeout(_), .. } => {
                 let case = slot(cases, *txn);
-                case.limit = case.limit.or(Some(case.limit_of_timeout(node, started)));
+                case.limit = case.limit.or(case.limit_of_timeout(node, started, Timing::of(look)));
             }
             _ => {}
         }
@@ -207,9 +269,9 @@ impl Suspicions {
     }
 
     /// A decision can reach the disk without being reported. The next start shows it.
-    fn note_crash(&mut self, node: NodeId, config: &Config) {
+    fn note_crash(&mut self, node: NodeId, timing: Timing<'_>) {
         for case in &mut self.cases {
-            case.interrupted.extend(case.unreported(node, &self.started, config));
+            case.interrupted.extend(case.unreported(node, &self.started, timing));
         }
         self.started.remove(&node);
     }
@@ -227,9 +289,10 @@ impl Suspicions {
             return;
         }
         for node in end.node_list().ids() {
+            let timing = Timing { now: end.at, machine: end.machine(node), config: end.config() };
             for case in &mut self.cases {
                 if self.started.contains_key(&node) {
-                    case.interrupted.extend(case.unreported(node, &self.started, end.config()));
+                    case.interrupted.extend(case.unreported(node, &self.started, timing));
                 }
                 case.resolve(node, final_log(end, node));
             }
@@ -245,7 +308,7 @@ const fn ignores_silent_nodes(why: &Reason) -> bool {
     )
 }
 
-fn is_up_since(node: NodeId, event: EventId, started: &VecMap<NodeId, EventId>) -> bool {
+fn is_up_since(node: NodeId, event: EventId, started: &Started) -> bool {
     started.get(&node).is_some_and(|start| *start <= event)
 }
 
@@ -254,34 +317,45 @@ impl Case {
         self.leaders.iter().any(|(leader, _)| *leader == node)
     }
 
-    fn has_other_leader(&self, node: NodeId, started: &VecMap<NodeId, EventId>) -> bool {
+    fn has_other_leader(&self, node: NodeId, started: &Started) -> bool {
         self.leaders.iter().any(|(id, since)| *id != node && is_up_since(*id, *since, started))
     }
 
-    /// Returns `true` if a leader that decides now takes a node that is up for crashed.
-    fn suspects(&self, leader: NodeId, started: &VecMap<NodeId, EventId>) -> bool {
-        let mut own = self.awaited.iter().filter(|it| it.leader == leader);
-        self.has_rivals || own.any(|it| is_up_since(it.participant, it.sent, started))
+    /// Returns `true` if a participant can have waited for `doubt_timeout`.
+    fn is_overdue(&self, timing: Timing<'_>) -> bool {
+        timing.has_waited(self.began_at, timing.config.doubt_timeout())
+    }
+
+    /// Returns `true` if a leader that decides now takes a node that is up for crashed, because its
+    /// reply is later than the timeout.
+    fn suspects(&self, leader: NodeId, started: &Started, timing: Timing<'_>) -> bool {
+        let is_coordinator = self.plan.as_ref().is_some_and(|plan| plan.coordinator == leader);
+        let Config { vote_timeout, collect_timeout, .. } = *timing.config;
+        let timeout = if is_coordinator { vote_timeout } else { collect_timeout };
+        let is_late = |it: &Awaited| {
+            is_up_since(it.participant, it.sent, started) && timing.has_waited(it.since, timeout)
+        };
+        self.has_rivals || self.awaited.iter().filter(|it| it.leader == leader).any(is_late)
     }
 
     /// The known limit of a decision that a node may have made without reporting it yet.
     fn unreported(
         &self,
         node: NodeId,
-        started: &VecMap<NodeId, EventId>,
-        config: &Config,
+        started: &Started,
+        timing: Timing<'_>,
     ) -> Option<Unreported> {
         let of = |limit, needs_commit| Some(Unreported { node, limit, needs_commit });
         if self.decided.contains(&node) {
             return None;
         }
-        if config.variant == Variant::Popular && self.voters.contains_key(&node) {
-            return of(self.limit_of_timeout(node, started), false);
+        if timing.config.variant == Variant::Popular && self.voters.contains_key(&node) {
+            return of(self.limit_of_timeout(node, started, timing)?, false);
         }
         if !self.leads(node) {
             return None;
         }
-        if self.suspects(node, started) {
+        if self.suspects(node, started, timing) {
             return of(SUSPICION, false);
         }
         // On a slow disk, PRE-COMMIT can time out before it is sent.
@@ -301,63 +375,21 @@ impl Case {
         }
     }
 
-    fn limit_of_timeout(&self, node: NodeId, started: &VecMap<NodeId, EventId>) -> &'static str {
-        if self.has_other_leader(node, started) { SUSPICION } else { OWN_TIMEOUT }
-    }
-}
-
-/// An invariant about the decisions on single transactions, with their known limits.
-#[derive(Debug)]
-pub(super) struct WithLimits {
-    invariant: Box<dyn Invariant<CommitNode>>,
-    suspicions: Suspicions,
-}
-
-impl WithLimits {
-    pub(super) fn boxed(
-        invariant: Box<dyn Invariant<CommitNode>>,
-    ) -> Box<dyn Invariant<CommitNode>> {
-        Box::new(Self { invariant, suspicions: Suspicions::default() })
-    }
-}
-
-impl Invariant<CommitNode> for WithLimits {
-    fn name(&self) -> &'static str {
-        self.invariant.name()
-    }
-
-    fn reads(&self, config: &Config) -> Reads {
-        self.invariant.reads(config).and(Suspicions::reads(config))
-    }
-
-    fn reads_deliveries(&self) -> bool {
-        true
-    }
-
-    fn delivered(&mut self, delivery: &Delivery<'_, CommitNode>) {
-        self.suspicions.note_delivery(delivery);
-    }
-
-    fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
-        self.suspicions.note_step(look);
-        self.invariant.look(look).map_err(|violation| {
-            let last = outputs(look).find(|(event, _)| violation.witness.last() == Some(event));
-            let txn = last.and_then(|(_, output)| stated(&output)).map(|(txn, _)| txn);
-            let exemption = txn.and_then(|txn| self.suspicions.limit(txn, look.config()));
-            Violation { exemption, ..violation }
-        })
-    }
-
-    fn duplicate(&self) -> Option<Box<dyn Invariant<CommitNode>>> {
-        let invariant = self.invariant.duplicate()?;
-        Some(Box::new(Self { invariant, suspicions: self.suspicions.clone() }))
-    }
-
-    fn exercised(&self) -> u64 {
-        self.invariant.exercised()
-    }
-
-    fn meanings(&self) -> Vec<Meaning> {
-        self.invariant.meanings()
+    /// The known limit of a participant that decides by its timeout. There is none if it has decided
+    /// before, or if a coordinator that is up has kept its decision from it.
+    fn limit_of_timeout(
+        &self,
+        node: NodeId,
+        started: &Started,
+        timing: Timing<'_>,
+    ) -> Option<&'static str> {
+        let (coordinator, began) = *self.leaders.first()?;
+        let is_withheld = is_up_since(coordinator, began, started)
+            && self.decided.contains(&coordinator)
+            && !self.told.contains(&node);
+        if is_withheld || self.decided.contains(&node) || !self.is_overdue(timing) {
+            return None;
+        }
+        Some(if self.has_other_leader(node, started) { SUSPICION } else { OWN_TIMEOUT })
     }
 }

@@ -7,6 +7,7 @@ use sim_engine::NodeId;
 use super::Participant;
 use crate::atomic_commit::facts::{Fact, Reason, Source};
 use crate::atomic_commit::message::Message;
+use crate::atomic_commit::mutants::KEEPS_LOCKS;
 use crate::atomic_commit::state::{Decision, Record, Txn};
 use crate::atomic_commit::{Cx, Out};
 
@@ -77,6 +78,9 @@ impl Participant {
         let doubt = doubt.map(|doubt| cx.monotonic() - doubt.since);
         out.emit(Fact::Done { txn, decision, by, doubt, delta });
         self.last = Some(decision);
+        if cx.mutant(KEEPS_LOCKS) && decision == Decision::Abort && prepared.is_some() {
+            return;
+        }
         let plan = prepared.map(|prepared| Arc::clone(&prepared.plan));
         if let Some(plan) = plan.or(pending.map(|pending| pending.plan)) {
             self.unlock(cx, txn, &plan, out);

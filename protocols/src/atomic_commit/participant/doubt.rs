@@ -10,7 +10,8 @@ use crate::atomic_commit::config::{Phases, Variant};
 use crate::atomic_commit::facts::{Fact, Reason, Source};
 use crate::atomic_commit::message::{Message, State};
 use crate::atomic_commit::mutants::{
-    NEVER_ASK, READY_TIMEOUT_DECIDES, SKIP_PRE_COMMIT, UNCERTAIN_SAYS_ABORT,
+    HASTY_TERMINATION, NEVER_ASK, READY_TIMEOUT_DECIDES, SKIP_PRE_COMMIT, TAKEOVER_WITHOUT_SELF,
+    UNCERTAIN_SAYS_ABORT,
 };
 use crate::atomic_commit::resolution::{Inquiry, Resolution, quorums};
 use crate::atomic_commit::roles::{Alarm, CommitRole};
@@ -108,7 +109,12 @@ impl Participant {
         for node in std::iter::once(plan.coordinator).chain(backups).chain(peers) {
             out.send(node, Message::Inquire { plan: Arc::clone(plan), leads });
         }
-        out.set_timer(Alarm::Collect(txn), config.collect_timeout);
+        if cx.mutant(HASTY_TERMINATION) {
+            let tenth = Duration::nanos(config.collect_timeout.as_nanos() / 10);
+            out.set_timer(Alarm::Collect(txn), tenth);
+        } else {
+            out.set_timer(Alarm::Collect(txn), config.collect_timeout);
+        }
         out.set_timer(Alarm::Doubt(txn), self.inquiry_delay(cx, plan));
     }
 
@@ -225,7 +231,9 @@ impl Participant {
                     };
                     out.send(node, message);
                 }
-                self.pre_decide(cx, txn, (side, self.id), out);
+                if !cx.mutant(TAKEOVER_WITHOUT_SELF) {
+                    self.pre_decide(cx, txn, (side, self.id), out);
+                }
                 out.set_timer(Alarm::Collect(txn), config.collect_timeout);
             }
             Resolution::Decide(..) | Resolution::PreDecide(_) | Resolution::Blocked => {

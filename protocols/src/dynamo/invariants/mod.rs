@@ -15,7 +15,8 @@ use sim_engine::{Invariant, InvariantInfo};
 
 use super::DynamoNode;
 use crate::kit::{
-    FactInvariant, REQUESTS_ANSWERED, RequestsAnswered, boxed, each_fact, each_recovery,
+    FactInvariant, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered,
+    boxed, each_fact, each_recovery,
 };
 
 /// The descriptions of all invariants.
@@ -26,6 +27,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     HintedHandoff::INFO,
     NoResurrection::INFO,
     REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
     convergence::INFO,
 ];
 
@@ -38,6 +40,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<DynamoNode>>> {
         each_fact::<_, HintedHandoff>(),
         each_fact::<_, NoResurrection>(),
         Box::<RequestsAnswered<DynamoNode>>::default(),
+        Box::<OperationsSucceed<DynamoNode>>::default(),
         each_recovery::<_, convergence::HomesCatchUp>(),
     ]
 }

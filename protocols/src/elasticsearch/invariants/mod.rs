@@ -13,7 +13,10 @@ pub(super) use progress::recovery_time;
 use sim_engine::{Invariant, InvariantInfo};
 
 use super::Node;
-use crate::kit::{REQUESTS_ANSWERED, RequestsAnswered, boxed, each_fact, liveness, safety};
+use crate::kit::{
+    OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered, boxed, each_fact,
+    liveness, safety,
+};
 
 const ONE_MASTER: InvariantInfo = safety(
     "one-master-per-term",
@@ -57,6 +60,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     SEARCH_PAGE,
     CONVERGENCE,
     REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
 ];
 
 pub(super) fn all() -> Vec<Box<dyn Invariant<Node>>> {
@@ -68,5 +72,6 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<Node>>> {
         each_fact::<_, pages::RightPage>(),
         boxed::<_, convergence::Convergence>(),
         boxed::<_, RequestsAnswered<Node>>(),
+        boxed::<_, OperationsSucceed<Node>>(),
     ]
 }

@@ -9,7 +9,10 @@ use sim_engine::{Invariant, InvariantInfo};
 
 pub(super) use self::liveness::replies;
 use super::HbaseNode;
-use crate::kit::{REQUESTS_ANSWERED, RequestsAnswered, boxed, each_recovery, liveness, safety};
+use crate::kit::{
+    OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered, boxed,
+    each_recovery, liveness, safety,
+};
 
 const ONE_WRITER_PER_REGION: InvariantInfo = safety(
     "one-writer-per-region",
@@ -39,6 +42,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     READS_ARE_CURRENT,
     REGIONS_OPEN,
     REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
 ];
 
 pub(super) fn all() -> Vec<Box<dyn Invariant<HbaseNode>>> {
@@ -48,5 +52,6 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<HbaseNode>>> {
         boxed::<_, puts::ReadsAreCurrent>(),
         each_recovery::<_, liveness::RegionsOpen>(),
         boxed::<_, RequestsAnswered<HbaseNode>>(),
+        boxed::<_, OperationsSucceed<HbaseNode>>(),
     ]
 }

@@ -2,6 +2,7 @@
 
 mod edits;
 mod epochs;
+mod fences;
 mod reads;
 mod segments;
 
@@ -18,8 +19,8 @@ use crate::hosted::lost_majority;
 use crate::kit::quorum::majority;
 use crate::kit::time_bounds::{Delays, Replies, Timeout};
 use crate::kit::{
-    LINEARIZABILITY, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered, boxed, node_fault,
-    of_kind, safety, unsettled,
+    LINEARIZABILITY, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RecoveringService,
+    RequestsAnswered, boxed, node_fault, of_kind, safety, unsettled,
 };
 use crate::zab::Zab;
 
@@ -53,6 +54,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     RECOVERY_MATCHES_SEGMENT,
     LINEARIZABILITY,
     REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
 ];
 
 pub(super) fn all() -> Vec<Box<dyn Invariant<HdfsNode>>> {
@@ -63,6 +65,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<HdfsNode>>> {
         boxed::<_, segments::RecoveryMatchesSegment>(),
         boxed::<_, reads::Linearizability>(),
         boxed::<_, RequestsAnswered<HdfsNode>>(),
+        boxed::<_, OperationsSucceed<HdfsNode>>(),
     ]
 }
 

@@ -1,4 +1,5 @@
-//! The client history is linearizable, except for the reads of a deposed NameNode.
+//! The client history is linearizable, except for the reads of a deposed NameNode that no fence
+//! had to stop.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,6 +8,7 @@ use sim_engine::{
     End, EventId, Invariant, Look, Meaning, NodeId, Operation, OperationRecord, Reads, Violation,
 };
 
+use super::fences::Fences;
 use crate::hdfs::HdfsNode;
 use crate::hdfs::config::HdfsConfig;
 use crate::hdfs::message::Message;
@@ -25,7 +27,8 @@ pub(super) struct Linearizability {
     /// The epoch in which each node was active when it was last seen. A crash in the step of a
     /// reply leaves no memory to read it from.
     active: BTreeMap<NodeId, Option<u64>>,
-    /// The replies of a NameNode that was active in a lower epoch, by client.
+    fences: Fences,
+    /// The replies of an unfenced NameNode that was active in a lower epoch, by client.
     deposed: BTreeSet<(NodeId, EventId)>,
 }
 
@@ -37,6 +40,7 @@ impl Default for Linearizability {
             epoch: 0,
             requests: BTreeMap::new(),
             active: BTreeMap::new(),
+            fences: Fences::default(),
             deposed: BTreeSet::new(),
         }
     }
@@ -66,7 +70,9 @@ impl Invariant<HdfsNode> for Linearizability {
         {
             self.active.insert(look.node, name_node.active_epoch());
         }
+        self.fences.note_lock(look);
         for (event, to, message) in look.sent() {
+            self.fences.note_sent(look.node, message, self.epoch);
             match message {
                 Message::Call(invocation) => self.epoch = self.epoch.max(invocation.epoch),
                 Message::Request(request) => {
@@ -76,7 +82,8 @@ impl Invariant<HdfsNode> for Linearizability {
                     if self.requests.get(&to) == Some(seq) =>
                 {
                     let epoch = self.active.get(&look.node).copied().flatten();
-                    if epoch.is_some_and(|epoch| epoch < self.epoch) {
+                    let deposed = epoch.filter(|epoch| *epoch < self.epoch);
+                    if deposed.is_some_and(|epoch| self.fences.spares(look, epoch)) {
                         self.deposed.insert((to, event));
                     }
                 }

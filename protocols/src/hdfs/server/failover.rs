@@ -9,7 +9,7 @@ use crate::hdfs::disk::Disk;
 use crate::hdfs::facts::Fact;
 use crate::hdfs::ipc::{Caller, Channel, Progress};
 use crate::hdfs::message::Message;
-use crate::hdfs::mutants::NO_RETRY_AFTER_FENCING;
+use crate::hdfs::mutants::{NO_RETRY_AFTER_FENCING, SSH_TIMEOUT_IGNORED};
 use crate::hdfs::roles::{HdfsRole, other_name_node};
 use crate::hdfs::timers::{Alarm, Timer};
 use crate::hdfs::{Cx, Event, Out, Zookeeper, waits};
@@ -218,6 +218,9 @@ impl FailoverController {
                 if attempt == fencing.attempt =>
             {
                 out.cancel_timer(FENCE);
+                self.write_breadcrumb(cx, Some(fencing.breadcrumb_version));
+            }
+            Event::Timer(FENCE) if !fencing.is_graceful && cx.mutant(SSH_TIMEOUT_IGNORED) => {
                 self.write_breadcrumb(cx, Some(fencing.breadcrumb_version));
             }
             // During the request to step down, the timer is that of an abandoned fencing.

@@ -17,7 +17,8 @@ use sim_engine::{Invariant, InvariantInfo};
 use super::KafkaNode;
 use super::broker::Broker;
 use crate::kit::{
-    FactInvariant, REQUESTS_ANSWERED, RequestsAnswered, boxed, each_fact, each_recovery,
+    FactInvariant, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered,
+    boxed, each_fact, each_recovery,
 };
 
 type Look<'a> = sim_engine::Look<'a, KafkaNode>;
@@ -35,6 +36,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     watermark::ADVANCES,
     liveness::CATCH_UP,
     REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
 ];
 
 pub(super) fn all() -> Vec<Box<dyn Invariant<KafkaNode>>> {
@@ -49,6 +51,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<KafkaNode>>> {
         boxed::<_, watermark::HighWatermarkAdvances>(),
         each_recovery::<_, liveness::CatchUp>(),
         boxed::<_, RequestsAnswered<KafkaNode>>(),
+        boxed::<_, OperationsSucceed<KafkaNode>>(),
     ]
 }
 

@@ -10,8 +10,8 @@ use super::LeaseNode;
 use super::config::LeaseConfig;
 use crate::kit::time_bounds::{Delays, Replies};
 use crate::kit::{
-    LINEARIZABILITY, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered, boxed, impairment,
-    liveness, safety, servers,
+    LINEARIZABILITY, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RecoveringService,
+    RequestsAnswered, boxed, impairment, liveness, safety, servers,
 };
 use crate::lease::server::Server;
 use crate::primary_backup::invariants::lease_timeout;
@@ -28,13 +28,14 @@ const CACHES_REJOIN: InvariantInfo = liveness(
 );
 
 pub(super) const INFO: &[InvariantInfo] =
-    &[CONSISTENCY, LINEARIZABILITY, REQUESTS_ANSWERED, CACHES_REJOIN];
+    &[CONSISTENCY, LINEARIZABILITY, REQUESTS_ANSWERED, OPERATIONS_SUCCEED, CACHES_REJOIN];
 
 pub(super) fn all() -> Vec<Box<dyn Invariant<LeaseNode>>> {
     vec![
         boxed::<_, reads::Consistency>(),
         boxed::<_, reads::Linearizable>(),
         boxed::<_, RequestsAnswered<LeaseNode>>(),
+        boxed::<_, OperationsSucceed<LeaseNode>>(),
         boxed::<_, rejoin::CachesRejoin>(),
     ]
 }

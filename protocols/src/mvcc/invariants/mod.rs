@@ -16,8 +16,8 @@ use super::config::MvccConfig;
 use super::server::Database;
 use crate::kit::time_bounds::{Delays, Replies, Timeout};
 use crate::kit::{
-    REQUESTS_ANSWERED, RecoveringService, RequestsAnswered, boxed, impairment, safety, servers,
-    to_u64,
+    OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered,
+    boxed, impairment, safety, servers, to_u64,
 };
 use observed::{Notes, Observed};
 
@@ -45,8 +45,14 @@ const COMMITS_ARE_DURABLE: InvariantInfo = safety(
      and stay there; no other transaction reaches the disk",
 );
 
-pub(super) const INFO: &[InvariantInfo] =
-    &[ISOLATION, SNAPSHOT_READS, FIRST_COMMITTER_WINS, COMMITS_ARE_DURABLE, REQUESTS_ANSWERED];
+pub(super) const INFO: &[InvariantInfo] = &[
+    ISOLATION,
+    SNAPSHOT_READS,
+    FIRST_COMMITTER_WINS,
+    COMMITS_ARE_DURABLE,
+    REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
+];
 
 pub(super) fn all() -> Vec<Box<dyn Invariant<MvccNode>>> {
     vec![
@@ -55,6 +61,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<MvccNode>>> {
         boxed::<_, AtEnd<snapshots::FirstCommitterWins>>(),
         boxed::<_, AtEnd<snapshots::CommitsAreDurable>>(),
         boxed::<_, RequestsAnswered<MvccNode>>(),
+        boxed::<_, OperationsSucceed<MvccNode>>(),
     ]
 }
 

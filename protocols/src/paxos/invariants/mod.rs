@@ -12,8 +12,8 @@ use sim_engine::{Invariant, InvariantInfo};
 
 use super::PaxosNode;
 use crate::kit::{
-    LINEARIZABILITY, LinearizableHistory, REFUSALS, REQUESTS_ANSWERED, RequestsAnswered, boxed,
-    each_recovery,
+    LINEARIZABILITY, LinearizableHistory, OPERATIONS_SUCCEED, OperationsSucceed, REFUSALS,
+    REQUESTS_ANSWERED, RequestsAnswered, boxed, each_recovery,
 };
 use liveness::{LEARNERS_CATCH_UP, LearnersCatchUp, TERMINATION, Termination};
 use observer::{ActionInvariant, EachAction};
@@ -32,6 +32,7 @@ macro_rules! tables {
             LINEARIZABILITY,
             LEARNERS_CATCH_UP,
             REQUESTS_ANSWERED,
+            OPERATIONS_SUCCEED,
         ];
 
         pub(super) fn single() -> Vec<Box<dyn Invariant<PaxosNode>>> {
@@ -45,6 +46,7 @@ macro_rules! tables {
                 Box::new(LinearizableHistory::new(Model::Store, REFUSALS)),
                 boxed::<_, LearnersCatchUp>(),
                 boxed::<_, RequestsAnswered<PaxosNode>>(),
+                boxed::<_, OperationsSucceed<PaxosNode>>(),
             ]
         }
     };

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use sim_engine::{Delivery, Ending, EventId, Key, Look, NodeId, Operation, OperationRecord, Reply};
 
 use super::drift::Reading;
+use super::fallbacks::Fallbacks;
 use super::mandates::Mandates;
 use crate::kit::{Answer, of_kind};
 use crate::primary_backup::BackupNode;
@@ -22,6 +23,7 @@ const PHANTOM: &str = "reads return writes that a failover can lose (MySQL: `AFT
 #[derive(Debug, Default)]
 pub(super) struct Failovers {
     mandates: Mandates,
+    fallbacks: Fallbacks,
     servers: usize,
     /// The ends of the logs that the manager had received before it chose the primary of an epoch.
     reports: BTreeMap<u64, VecMap<NodeId, Position>>,
@@ -44,6 +46,9 @@ pub(super) struct Served {
     reply: Reply,
     /// The number of entries that enough backups had on disk.
     replicated: usize,
+    /// The number of entries for which enough confirmations had arrived, if it can fall back.
+    confirmed: usize,
+    is_fallback_due: bool,
     /// The known limit that let a deposed primary serve it.
     pub(super) late: Option<&'static str>,
 }
@@ -62,6 +67,7 @@ pub(super) struct Exposed {
 impl Failovers {
     pub(super) fn note_delivery(&mut self, delivery: &Delivery<'_, BackupNode>) {
         self.mandates.note_delivery(delivery);
+        self.fallbacks.note_delivery(delivery);
         let Delivery { from, to, at, .. } = *delivery;
         match delivery.message {
             Message::Heartbeat(status) | Message::Renew(status) | Message::Report(status) => {
@@ -81,6 +87,7 @@ impl Failovers {
 
     pub(super) fn note_step(&mut self, look: &Look<'_, BackupNode>) {
         self.mandates.note_step(look);
+        self.fallbacks.note_step(look);
         if look.config().can_lose_writes() {
             self.note_writes(look);
         } else if self.late_reads.is_empty() {
@@ -89,12 +96,15 @@ impl Failovers {
         for (event, client, message) in look.sent() {
             let Message::Response(response) = message else { continue };
             let Answer::Applied(reply) = &response.answer else { continue };
+            let epoch = look.durable(look.node).led;
             self.results.push(Served {
                 event,
                 client,
-                epoch: look.durable(look.node).led,
+                epoch,
                 reply: reply.clone(),
                 replicated: replicated(look),
+                confirmed: self.fallbacks.confirmed(look.node, epoch),
+                is_fallback_due: self.fallbacks.is_due(look, epoch),
                 late: self.late_reads.get(&(look.node, client, response.seq)).copied(),
             });
         }
@@ -177,12 +187,15 @@ impl Failovers {
         }
         let misses_copies = fewest_reports? + usize::from(config.wait_count) < self.servers;
         let is_unreplicated = index >= served.replicated;
+        // A later primary can have replaced the copies before a deposed one sends the result.
+        let is_confirmed = index < served.confirmed;
         let is_early_read =
             config.wait_point == WaitPoint::AfterCommit && served.reply != Reply::Done;
         match config.acknowledgment {
             Acknowledgment::Async => Some(ASYNC),
             _ if is_unreplicated && is_early_read => Some(PHANTOM),
-            Acknowledgment::SemiSync if is_unreplicated => config.ack_timeout.and(Some(FALLBACK)),
+            Acknowledgment::SemiSync if is_unreplicated && served.is_fallback_due => Some(FALLBACK),
+            Acknowledgment::SemiSync if is_unreplicated && !is_confirmed => None,
             Acknowledgment::SemiSync if config.promotion == Promotion::Reachable => {
                 misses_copies.then_some(REACHABLE)
             }

@@ -2,6 +2,7 @@
 
 pub(crate) mod drift;
 mod failovers;
+mod fallbacks;
 mod history;
 mod logs;
 mod mandates;
@@ -14,8 +15,8 @@ use super::BackupNode;
 use super::config::{BackupConfig, Shipping};
 use crate::kit::time_bounds::{Delays, Replies, Timeout};
 use crate::kit::{
-    LINEARIZABILITY, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered, boxed, each_recovery,
-    impairment, liveness, safety, servers,
+    LINEARIZABILITY, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RecoveringService,
+    RequestsAnswered, boxed, each_recovery, impairment, liveness, safety, servers,
 };
 use crate::primary_backup::server::Server;
 
@@ -40,8 +41,15 @@ const CATCH_UP: InvariantInfo = liveness(
     "after faults end, all backups get the entries that the primary had at that time",
 );
 
-pub(super) const INFO: &[InvariantInfo] =
-    &[SINGLE_PRIMARY, FENCING, WRITES_SURVIVE, LINEARIZABILITY, CATCH_UP, REQUESTS_ANSWERED];
+pub(super) const INFO: &[InvariantInfo] = &[
+    SINGLE_PRIMARY,
+    FENCING,
+    WRITES_SURVIVE,
+    LINEARIZABILITY,
+    CATCH_UP,
+    REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
+];
 
 pub(super) fn all() -> Vec<Box<dyn Invariant<BackupNode>>> {
     vec![
@@ -51,6 +59,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<BackupNode>>> {
         boxed::<_, history::Linearizable>(),
         each_recovery::<_, logs::CatchUp>(),
         boxed::<_, RequestsAnswered<BackupNode>>(),
+        boxed::<_, OperationsSucceed<BackupNode>>(),
     ]
 }
 

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Instant, Key, NodeId, Operation, Reply};
+use sim_engine::{Duration, Instant, Key, NodeId, Operation, Reply};
 
 use super::{Cx, Out};
 use crate::kit::{Answer, Request, of_kind};
 use crate::primary_backup::config::{Acknowledgment, Shipping, WaitPoint};
 use crate::primary_backup::facts::Fact;
 use crate::primary_backup::message::{Batch, Message};
-use crate::primary_backup::mutants::SELF_SHRINK;
+use crate::primary_backup::mutants::{EARLY_FALLBACK, ENDLESS_FALLBACK, SELF_SHRINK};
 use crate::primary_backup::state::{Change, Disk, Entry, InSync, Position, label, number};
 use crate::vec_map::VecMap;
 
@@ -173,8 +173,8 @@ impl Primary {
     pub(super) fn advance(&mut self, cx: &Cx<'_>, disk: &Disk, out: &mut Out) {
         let last = disk.log.last_index();
         let replicated = self.replicated(cx).unwrap_or(last);
-        if replicated == last && std::mem::take(&mut self.has_fallen_back) {
-            out.emit(Fact::SemiSyncResumed);
+        if replicated == last && self.has_fallen_back {
+            self.end_fallback(cx, out);
         }
         if self.has_fallen_back {
             self.commit = last;
@@ -201,9 +201,18 @@ impl Primary {
         }
     }
 
+    fn end_fallback(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        if cx.mutant(ENDLESS_FALLBACK) {
+            return;
+        }
+        self.has_fallen_back = false;
+        out.emit(Fact::SemiSyncResumed);
+    }
+
     /// Applies `ack_timeout` to the oldest entry that waits.
     pub(super) fn check_backups(&mut self, cx: &Cx<'_>, out: &mut Out) {
         let Some(timeout) = cx.config().ack_timeout else { return };
+        let timeout = if cx.mutant(EARLY_FALLBACK) { Duration::ZERO } else { timeout };
         let oldest = self.appended.range(self.commit + 1..).next();
         let late = oldest.map(|(index, at)| (*index, cx.monotonic() - *at));
         match (cx.config().acknowledgment, late.filter(|(_, waited)| *waited >= timeout)) {

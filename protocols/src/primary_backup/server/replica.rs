@@ -136,6 +136,11 @@ impl Replica {
         self.primary.as_ref().map_or(0, |primary| primary.requests)
     }
 
+    /// The epoch and the last index of the log, while the server is primary of that epoch.
+    pub(in crate::primary_backup) fn led_log(&self) -> Option<(u64, u64)> {
+        self.primary.is_some().then(|| (self.disk.epoch, self.disk.log.last_index()))
+    }
+
     fn status(&self) -> Status {
         Status {
             epoch: self.disk.epoch,

@@ -2,6 +2,7 @@
 
 mod causes;
 mod convergence;
+mod partial;
 mod transcript;
 
 use std::collections::BTreeMap;
@@ -18,13 +19,14 @@ use super::roles::replicas;
 use super::state::{Registers, Version};
 use crate::kit::time_bounds::{Delays, Replies};
 use crate::kit::{
-    Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, REGULARITY, REQUESTS_ANSWERED,
-    RecoveringService, RegularHistory, RequestsAnswered, copyable, copyable_fact,
-    copyable_recovery, impairment, to_u64,
+    Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, OPERATIONS_SUCCEED,
+    OperationsSucceed, REGULARITY, REQUESTS_ANSWERED, RecoveringService, RegularHistory,
+    RequestsAnswered, copyable, copyable_fact, copyable_recovery, impairment, to_u64,
 };
 use crate::quorum::server::Replica;
 use causes::{Binding, WithCauses};
 pub use convergence::Convergence;
+use partial::WithPartialWrites;
 
 /// The description of [`Convergence`].
 pub(super) const CONVERGENCE: InvariantInfo = InvariantInfo {
@@ -41,6 +43,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     REGULARITY,
     LINEARIZABILITY,
     REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
     CONVERGENCE,
 ];
 
@@ -52,7 +55,8 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<QuorumNode>>> {
         copyable_fact::<_, VersionUniqueness>(),
         copyable(WithCauses::new(RegularHistory::default(), Binding::Writes)),
         copyable(WithCauses::new(linearizable, Binding::WritesAndReads)),
-        copyable(RequestsAnswered::default()),
+        copyable(WithPartialWrites::<RequestsAnswered<_>>::default()),
+        copyable(WithPartialWrites::<OperationsSucceed<_>>::default()),
         copyable_recovery::<_, Convergence>(),
     ]
 }

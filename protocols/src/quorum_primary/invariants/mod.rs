@@ -17,8 +17,9 @@ use super::message::Fact;
 use super::state::Version;
 use crate::kit::time_bounds::{Delays, Replies, Timeout};
 use crate::kit::{
-    Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, REQUESTS_ANSWERED,
-    RecoveringService, RequestsAnswered, Role, boxed, each_fact, impairment, servers, to_u64,
+    Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, OPERATIONS_SUCCEED,
+    OperationsSucceed, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered, Role, boxed,
+    each_fact, impairment, servers, to_u64,
 };
 use crate::quorum_primary::server::Server;
 use crate::vec_map::VecMap;
@@ -30,6 +31,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     durability::INFO,
     LINEARIZABILITY,
     REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
     rejoin::INFO,
 ];
 
@@ -41,6 +43,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<PrimaryNode>>> {
         boxed::<_, durability::Durability>(),
         Box::new(LinearizableHistory::new(Model::Register, &[])),
         Box::<RequestsAnswered<PrimaryNode>>::default(),
+        Box::<OperationsSucceed<PrimaryNode>>::default(),
         boxed::<_, rejoin::ServersRejoin>(),
     ]
 }

@@ -15,6 +15,7 @@ mod logs;
 mod members;
 mod quorum;
 mod reads;
+mod refusals;
 mod rejoin;
 mod replicated;
 mod servers;
@@ -31,6 +32,7 @@ use logs::{CommittedLogAppendOnly, LeaderAppendOnly, LogMatching};
 use members::QuorumOverlap;
 use quorum::IsolatedLeaderStepsDown;
 use reads::NoStaleReads;
+use refusals::{LeaderIsKept, RefusalsHaveCause};
 use rejoin::NoDisruptiveRejoin;
 use servers::{Monotonicity, TermBeginsWithElection};
 
@@ -38,8 +40,9 @@ use sim_engine::{Invariant, InvariantInfo, Look, NodeId};
 
 use super::RaftNode;
 use crate::kit::{
-    ElectionSafety, FactInvariant, LINEARIZABILITY, LeaderCompleteness, REQUESTS_ANSWERED,
-    RequestsAnswered, StateMachineSafety, copyable, copyable_fact, liveness, safety,
+    ElectionSafety, FactInvariant, LINEARIZABILITY, LeaderCompleteness, OPERATIONS_SUCCEED,
+    OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered, StateMachineSafety, copyable,
+    copyable_fact, liveness, safety,
 };
 use crate::raft::server::Server;
 
@@ -132,6 +135,9 @@ pub(super) const INFO: &[InvariantInfo] = &[
         "reads return no stale data",
         "a read returns all data that was committed before the client sent it",
     ),
+    OPERATIONS_SUCCEED,
+    LeaderIsKept::INFO,
+    RefusalsHaveCause::INFO,
     LINEARIZABILITY,
 ];
 
@@ -159,6 +165,9 @@ pub(crate) const OF_GROUP: &[Constructor] = &[
     with_default::<VoteGranting>,
     copyable_fact::<_, QuorumOverlap>,
     with_default::<NoStaleReads>,
+    with_default::<UnlessUnlucky<OperationsSucceed<_>>>,
+    with_default::<LeaderIsKept>,
+    with_default::<RefusalsHaveCause>,
 ];
 
 /// Creates all invariants for a run.

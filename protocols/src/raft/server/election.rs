@@ -8,8 +8,8 @@ use crate::raft::config::Profile;
 use crate::raft::facts::{EtcdFact, Fact, LogEnd, VoteDecision};
 use crate::raft::message::{Message, VoteReply, VoteRequest};
 use crate::raft::mutants::{
-    CANDIDATE_GIVES_UP, COUNT_OLD_VOTES, LEARNER_REFUSES, LENGTH_ONLY_CHECK, NO_LOG_CHECK,
-    PREVOTE_BUMPS_TERM, TERM_NOT_DURABLE, TIMER_RESET_ON_REFUSE, VOTE_NOT_DURABLE,
+    CANDIDATE_GIVES_UP, COUNT_OLD_VOTES, HEARS_CANDIDATES, LEARNER_REFUSES, LENGTH_ONLY_CHECK,
+    NO_LOG_CHECK, PREVOTE_BUMPS_TERM, TERM_NOT_DURABLE, TIMER_RESET_ON_REFUSE, VOTE_NOT_DURABLE,
 };
 use crate::raft::roles::Alarm;
 use crate::raft::state::{Delta, Tally};
@@ -139,6 +139,9 @@ impl Server {
     /// Returns true if the server must ignore candidates: it heard from a leader within the minimum
     /// election timeout.
     fn is_in_lease(&self, cx: &Cx<'_>, pre: bool) -> bool {
+        if cx.mutant(HEARS_CANDIDATES) && !pre {
+            return self.may_have_acked_lease(cx);
+        }
         let config = cx.config();
         // etcd enables this with CheckQuorum; the dissertation makes it part of PreVote.
         let is_enabled =

@@ -6,14 +6,15 @@ use sim_engine::{Duration, NodeId};
 use super::{Cx, Role, Server};
 use crate::raft::admin::Admin;
 use crate::raft::message::Message;
+use crate::raft::mutants::ALWAYS_UNHEALTHY;
 use crate::raft::state::Membership;
 
 /// The time for which a member must have been connected to count as healthy.
-const HEALTH_INTERVAL: Duration = Duration::secs(5);
+pub(in crate::raft) const HEALTH_INTERVAL: Duration = Duration::secs(5);
 /// The time for which a member runs after it has applied its own removal.
 const REMOVAL_DELAY: Duration = Duration::secs(1);
 
-const UNHEALTHY: &str = "etcdserver: unhealthy cluster";
+pub(in crate::raft) const UNHEALTHY: &str = "etcdserver: unhealthy cluster";
 const TOO_FEW_STARTED: &str =
     "etcdserver: re-configuration failed due to not enough started members";
 
@@ -93,6 +94,9 @@ impl Server {
     }
 
     fn is_healthy(&self, cx: &Cx<'_>, member: NodeId) -> bool {
+        if cx.mutant(ALWAYS_UNHEALTHY) {
+            return member == self.id;
+        }
         member == self.id || self.connections.age(cx, member) >= Some(HEALTH_INTERVAL)
     }
 

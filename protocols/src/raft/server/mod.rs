@@ -24,6 +24,8 @@ pub use progress::{Leadership, Progress, ProgressState};
 pub use reads::{ClientReads, ReadQueue, ReadRequest, Requester};
 pub use reconfigure::Configs;
 
+pub(super) use member_checks::{HEALTH_INTERVAL, UNHEALTHY};
+
 use std::sync::Arc;
 
 use sim_engine::{

@@ -43,6 +43,11 @@ pub(super) const FAIL_AMONG_REACHABLE: Mutant = Mutant("fail-among-reachable");
 pub(super) const KEEP_FAIL: Mutant = Mutant("keep-fail");
 pub(super) const KEEP_OLD_LINK: Mutant = Mutant("keep-old-link");
 pub(super) const REDIAL_ENDS_SILENCE: Mutant = Mutant("redial-ends-silence");
+pub(super) const TRYAGAIN_FOR_ASK: Mutant = Mutant("tryagain-for-ask");
+pub(super) const IGNORE_ASKING: Mutant = Mutant("ignore-asking");
+pub(super) const IGNORE_NEW_NODES: Mutant = Mutant("ignore-new-nodes");
+pub(super) const IGNORE_NEW_ADDRESSES: Mutant = Mutant("ignore-new-addresses");
+pub(super) const ENDLESS_PAUSE: Mutant = Mutant("endless-pause");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
@@ -189,5 +194,26 @@ pub const ALL: &[MutantInfo] = &[
         KEEP_OLD_LINK,
         "a replica changes its master only in its table of nodes",
         &["members-rejoin"],
+    ),
+    bug(
+        TRYAGAIN_FOR_ASK,
+        "the source of a migration replies TRYAGAIN instead of ASK",
+        &["tryagain-needs-several-keys", "operations-succeed"],
+    ),
+    bug(
+        IGNORE_ASKING,
+        "the target of a migration redirects a command despite ASKING",
+        &["operations-succeed"],
+    ),
+    bug(IGNORE_NEW_NODES, "gossip adds no node to the table", &["views-converge"]),
+    bug(
+        IGNORE_NEW_ADDRESSES,
+        "gossip corrects no address in the table",
+        &["views-converge", "members-rejoin"],
+    ),
+    bug(
+        ENDLESS_PAUSE,
+        "a master delays writes forever if a manual failover times out",
+        &["requests-answered", "operations-succeed"],
     ),
 ];

@@ -2,7 +2,7 @@
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
-    Recorded, Setting, SetupError,
+    Recorded, Setting, SetupError, Strict,
 };
 
 use super::{invariants, layout, mutants, recorded};
@@ -25,6 +25,37 @@ const SETTINGS: [Setting; RedisConfig::SETTINGS.len()] = {
     );
     all
 };
+
+/// Each write is on disk before its reply, and no replica replaces its master.
+const SYNCED: Strict = Strict::under(&[
+    "crash",
+    "kill-process",
+    "partition",
+    "cut",
+    "delay",
+    "loss",
+    "reorder",
+    "pause",
+])
+.with_fields(&[
+    ("config.appendonly", "true"),
+    ("config.appendfsync", "always"),
+    ("config.cluster.replica_no_failover", "true"),
+    // On a slower disk, replies wait for it until nodes suspect each other.
+    ("disk.sync", r#"{"uniform": {"min": "1ms", "max": "30ms"}}"#),
+]);
+
+/// A master waits until its replica has all writes. Duplicates do not reach a process.
+const COORDINATED: Strict = Strict::under(&["duplicate"]).with_fields(&[
+    // Drawn commands come so fast that a node wins again with the votes of its last election.
+    (
+        "steps",
+        r#"[{"at": "1s", "may_miss": true, "repeat": {"every": "6s", "times": 3},
+             "do": {"admin": {"node": "server", "command": "CLUSTER FAILOVER"}}}]"#,
+    ),
+    ("network.delay", r#"{"uniform": {"min": "1ms", "max": "20ms"}}"#),
+    ("disk.sync", r#"{"uniform": {"min": "0s", "max": "5ms"}}"#),
+]);
 
 /// Slots on several masters, with gossip and automatic failover.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,6 +81,7 @@ impl Protocol for RedisCluster {
     const COMMANDS: &'static [&'static str] =
         &[r#"{"cli": "CLUSTER FAILOVER"}"#, r#"{"cli": "CLUSTER FAILOVER FORCE"}"#];
     const INCIDENTS: &'static [&'static str] = random::CLUSTER_INCIDENTS;
+    const STRICT: &'static [Strict] = &[SYNCED, COORDINATED];
     const SPELLINGS: sim_engine::Spellings = crate::redis::spellings::REDIS;
     const KEEPS_ADDRESSES: bool = true;
 

@@ -39,6 +39,12 @@ impl SaveRules {
         self.0[0].is_none()
     }
 
+    /// The age at which a snapshot that lacks a single change is replaced.
+    pub(in crate::redis) fn period(&self) -> Option<Duration> {
+        let rules = self.0.iter().flatten().filter(|rule| rule.changes <= 1);
+        rules.map(|rule| Duration::secs(rule.seconds.into())).min()
+    }
+
     /// Returns `true` if a snapshot of this age is to be replaced.
     pub(in crate::redis) fn are_met(&self, age: Duration, changes: u64) -> bool {
         let is_met = |rule: &Rule| {

@@ -7,7 +7,8 @@ use crate::kit::{RecoveryInvariant, connection_fault, node_fault};
 use crate::redis::config::{AppendFsync, RedisConfig, transfer_time};
 use crate::redis::own_config::Extremes;
 use crate::redis::roles::{RedisRole, servers};
-use crate::redis::{MasterLink, RedisNode};
+use crate::redis::state::Refusal;
+use crate::redis::{MasterLink, RedisNode, Server};
 
 /// The time for connection attempts, beside the timeouts of both sides. The kernel repeats an
 /// attempt five times after 1 s, then after 2 and 4 s.
@@ -109,15 +110,16 @@ impl RecoveryInvariant<RedisNode> for ReplicasCatchUp {
     }
 }
 
-/// Returns a state of a server that no end of faults corrects.
+/// Returns a state of a server that no end of faults corrects. `commands-take-effect` requires that
+/// a command has caused it, and that it ends in time.
 pub(in crate::redis) fn server_fault(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     let node_list = recovery.node_list();
     node_list.iter().find_map(|(id, node_spec)| {
         let server = server(recovery.memory(id))?;
         let config = recovery.config().of_node(&node_spec.role, recovery.memory(id));
-        let is_old = |link: &MasterLink| link.address != node_list.address(link.node());
+        let is_old = |link: &MasterLink| link.address < node_list.address(link.node());
         let delayed_for = server.last_delay().map(|at| recovery.machine(id).monotonic.since(at));
-        let what = if server.disk_error(&config).is_some() {
+        let what = if has_proved_disk_error(node_list, id, server, &config) {
             "has not saved since a disk error"
         } else if is_slowed_by_log(&config, recovery) {
             "can wait for its append-only file until it is suspected"
@@ -134,6 +136,26 @@ pub(in crate::redis) fn server_fault(recovery: &Recovery<'_, RedisNode>) -> Opti
         };
         Some(format!("{} {what}", node_spec.name))
     })
+}
+
+/// Returns `true` if a server refuses writes as its settings require after an error of its disk.
+pub(super) fn has_proved_disk_error(
+    node_list: &NodeList<RedisRole>,
+    node: NodeId,
+    server: &Server,
+    config: &RedisConfig,
+) -> bool {
+    let is_required = match server.disk_error(config) {
+        Some(Refusal::SnapshotFailed) => config.stops_writes(),
+        Some(_) => config.appendonly,
+        None => false,
+    };
+    is_required && node_list.had_disk_error(node)
+}
+
+/// The time until the replicas of a master receive its stream, and the master has counted them.
+pub(super) fn time_to_reach_master(recovery: &Recovery<'_, RedisNode>) -> Duration {
+    Times::of(recovery).at_level(1) + CRON
 }
 
 /// With `appendfsync always`, a reply waits for a running sync, for that of a snapshot, and for
@@ -174,7 +196,7 @@ pub(in crate::redis) fn snapshot_time(recovery: &Recovery<'_, RedisNode>) -> Dur
 }
 
 /// Returns the number of links from a server to its master, if it follows one that runs.
-fn level_of(recovery: &Recovery<'_, RedisNode>, mut node: NodeId) -> Option<u64> {
+pub(super) fn level_of(recovery: &Recovery<'_, RedisNode>, mut node: NodeId) -> Option<u64> {
     // Replicas can follow each other in a circle.
     for level in (0_u64..).take(recovery.node_list().len()) {
         let Some(link) = server(recovery.memory(node))?.master() else { return Some(level) };

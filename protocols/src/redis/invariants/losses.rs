@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{EventId, Instant, NodeId, NodeList, Violation};
+use sim_engine::{Duration, EventId, Instant, NodeId, NodeList, Violation};
 
 use super::histories::{Lineage, Version};
 use super::holder::Cause;
@@ -34,6 +34,8 @@ pub(super) struct Write {
     pub(super) given_up_in: Option<(EventId, Instant)>,
     pub(super) version: Version,
     pub(super) entry: Entry,
+    /// The server that has executed it.
+    pub(super) master: NodeId,
     /// `None` for an administrator.
     pub(super) client: Option<NodeId>,
     /// The reply, and its time.
@@ -43,8 +45,11 @@ pub(super) struct Write {
     pub(super) is_acknowledged: bool,
     /// The master, if it has replied without sending the write to a replica that was connected.
     pub(super) withheld_by: Option<NodeId>,
-    /// Whether a `FAILOVER` without `FORCE` has handed over to a server that never had it.
+    /// Whether a failover that waits for the replica has handed over to one that never had it.
     pub(super) is_left_behind: bool,
+    /// Present if its master has restarted without it, although the settings promise it on a disk
+    /// whose syncs take up to this time.
+    pub(super) unsaved_despite: Option<Duration>,
     /// The last server that gave it up, or the first one that did so as Redis never does.
     pub(super) loss: Option<Loss>,
     /// What masters of a cluster have done with its key since, oldest first.
@@ -98,6 +103,7 @@ impl Write {
         let Loss { server, cause } = self.loss?;
         match cause {
             _ if self.withheld_by.is_some() || self.is_left_behind => None,
+            _ if self.unsaved_despite.is_some() => None,
             Cause::Failure if down.contains(&server) => Some(PROMOTION),
             Cause::Failure => Some(FAILURE),
             Cause::Snapshot(_) => Some(SNAPSHOT),
@@ -114,6 +120,10 @@ impl Write {
         if let Some(master) = self.withheld_by {
             let name = node_list.name(master);
             return format!("{name} did not send {them} to a connected replica");
+        }
+        if self.unsaved_despite.is_some() {
+            let name = node_list.name(self.master);
+            return format!("{name} restarted without {them}, contrary to its settings");
         }
         let Some(Loss { server, cause }) = self.loss else {
             return format!("no server has {them}");

@@ -5,6 +5,7 @@
 
 mod acknowledged;
 mod catch_up;
+mod commands;
 mod data;
 mod histories;
 mod holder;
@@ -14,12 +15,14 @@ mod moves;
 mod offsets;
 mod prefix;
 mod self_reported;
+mod service;
 mod synchronization;
 mod wait;
 
 pub use acknowledged::AcknowledgedWrites;
 pub use catch_up::ReplicasCatchUp;
 pub(super) use catch_up::{CRON, SNAPSHOT_MIN, server_fault, snapshot_time, time_to_catch_up};
+pub(super) use commands::{COMMANDS_TAKE_EFFECT, CommandsTakeEffect};
 pub use data::EqualData;
 pub use lag::BoundedLag;
 pub use offsets::OffsetMonotonicity;
@@ -32,7 +35,10 @@ use sim_engine::{EventId, Invariant, InvariantInfo, InvariantKind, Look, NodeId}
 
 use super::server::Server;
 use super::{Instance, RedisConfig, RedisNode};
-use crate::kit::{FactInvariant, each_fact, each_recovery};
+use crate::kit::{
+    FactInvariant, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered,
+    each_fact, each_recovery,
+};
 
 pub(super) const ACKNOWLEDGED_WRITES: InvariantInfo = InvariantInfo {
     name: "acknowledged-writes-survive",
@@ -80,7 +86,16 @@ pub const INFO: &[InvariantInfo] = &[
         statement: "replicas receive the stream of their masters after a recovery",
         short: "replicas catch up after recovery",
     },
+    COMMANDS_TAKE_EFFECT,
 ];
+
+/// The same and those of clients, for a system in which only commands change roles.
+pub(super) const WITH_CLIENTS: &[InvariantInfo] = &{
+    let mut all = [OPERATIONS_SUCCEED; INFO.len() + 2];
+    all[INFO.len()] = REQUESTS_ANSWERED;
+    all.split_at_mut(INFO.len()).0.copy_from_slice(INFO);
+    all
+};
 
 /// Creates the invariants of replication for a run.
 pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
@@ -94,7 +109,16 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
         Box::new(wait::WaitReplies::default()),
         Box::new(AcknowledgedWrites::default()),
         each_recovery::<_, ReplicasCatchUp>(),
+        Box::new(CommandsTakeEffect::default()),
     ]
+}
+
+/// Creates the invariants of [`WITH_CLIENTS`].
+pub(super) fn with_clients() -> Vec<Box<dyn Invariant<RedisNode>>> {
+    let mut all = all();
+    all.push(Box::new(RequestsAnswered::<RedisNode>::default()));
+    all.push(Box::new(OperationsSucceed::<RedisNode>::default()));
+    all
 }
 
 /// Returns the server at a node; `None` for other nodes, and while it is down.

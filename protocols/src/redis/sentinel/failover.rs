@@ -5,7 +5,8 @@ use sim_engine::{Duration, Instant, NodeId};
 use super::instance::about;
 use super::link::number;
 use super::mutants::{
-    ANNOUNCE_EARLY, EQUAL_CONFIG_EPOCHS, IGNORE_PARALLEL_SYNCS, NEVER_RETRY, SAME_RANDOM_NUMBERS,
+    ANNOUNCE_EARLY, ENDLESS_ELECTION, ENDLESS_FAILOVER, EQUAL_CONFIG_EPOCHS, IGNORE_PARALLEL_SYNCS,
+    NEVER_RETRY, SAME_RANDOM_NUMBERS, SKIP_REWRITE,
 };
 use super::{Reconfiguration, Replica, Sentinel};
 use crate::kit::lack_of_voters;
@@ -164,7 +165,9 @@ impl Sentinel {
             return;
         }
         let timeout = ELECTION_TIMEOUT.min(cx.config().sentinel.failover_timeout);
-        if self.failover.started_at.is_some_and(|at| now.since(at) > timeout) {
+        if self.failover.started_at.is_some_and(|at| now.since(at) > timeout)
+            && !cx.mutant(ENDLESS_ELECTION)
+        {
             out.emit(Fact::Sentinel(SentinelEvent::NotElected { of, votes, known, needed }));
             out.explain(|| few_votes(votes, known, cx.config()));
             out.explain_wait(|| {
@@ -207,7 +210,12 @@ impl Sentinel {
 
     fn send_slaveof_noone(&mut self, cx: &Cx<'_>, now: Instant, out: &mut Out) {
         let Some(node) = self.failover.promoted else { return };
-        if !self.send_replica_of(node, None, out) {
+        let is_sent = if cx.mutant(SKIP_REWRITE) {
+            self.send_transaction(node, vec![Command::ReplicaOf(None), Command::ClientKill], out)
+        } else {
+            self.send_replica_of(node, None, out)
+        };
+        if !is_sent {
             self.check_timeout(cx, now, out);
             return;
         }
@@ -235,11 +243,15 @@ impl Sentinel {
         master: Option<NodeId>,
         out: &mut Out,
     ) -> bool {
+        let commands =
+            vec![Command::ReplicaOf(master), Command::ConfigRewrite, Command::ClientKill];
+        self.send_transaction(node, commands, out)
+    }
+
+    fn send_transaction(&mut self, node: NodeId, commands: Vec<Command>, out: &mut Out) -> bool {
         let Some(instance) = self.instance_mut(node).filter(|it| it.link.is_connected()) else {
             return false;
         };
-        let commands =
-            vec![Command::ReplicaOf(master), Command::ConfigRewrite, Command::ClientKill];
         instance.link.send(number::REPLICA_OF, Command::Transaction(commands), out);
         true
     }
@@ -312,7 +324,7 @@ impl Sentinel {
             |node| self.replicas.iter().any(|it| it.instance.node == node && it.instance.is_down());
         // Not even the timeout ends a failover whose new master is down
         // (`sentinelFailoverDetectEnd`).
-        if is_down(promoted) {
+        if is_down(promoted) || cx.mutant(ENDLESS_FAILOVER) {
             return;
         }
         // A replica that is down is corrected after its return, in `check_master`.

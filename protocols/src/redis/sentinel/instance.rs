@@ -78,6 +78,8 @@ pub(super) struct Tick<'a> {
     pub(super) is_urgent: bool,
     /// Whether the Sentinel decides nothing.
     pub(super) is_tilt: bool,
+    /// Whether the mutant `overlook-silence` is active.
+    pub(super) overlooks_silence: bool,
 }
 
 impl Monitored {
@@ -179,7 +181,8 @@ impl Monitored {
     fn check_down(&mut self, tick: &Tick<'_>, out: &mut Out) {
         let now = tick.now;
         let down_after = tick.config.down_after;
-        let silent = self.link.silent_for(now);
+        let silent =
+            if tick.overlooks_silence { Duration::ZERO } else { self.link.silent_for(now) };
         // A master that has become a replica replies to pings, but accepts no writes
         // (`sentinelCheckSubjectivelyDown`).
         let has_wrong_role = self.kind == SubjectKind::Master

@@ -64,7 +64,7 @@ use std::sync::Arc;
 use sim_engine::{Event, Instant, LinkId, NodeId};
 
 use self::link::number;
-use self::mutants::ANY_ANSWER_AGREES;
+use self::mutants::{ANY_ANSWER_AGREES, NAME_FIRST_MASTER};
 use super::config::RedisConfig;
 use super::events::SentinelEvent;
 use super::facts::Fact;
@@ -208,6 +208,9 @@ impl Sentinel {
             Command::Publish(hello) => {
                 self.on_hello(cx, hello, out);
                 Reply::Receivers(1)
+            }
+            Command::Sentinel(Query::MasterAddress) if cx.mutant(NAME_FIRST_MASTER) => {
+                Reply::Address(start::first_master(cx.node_list(), self.id))
             }
             Command::Sentinel(Query::MasterAddress) => {
                 let master = self.current_master();

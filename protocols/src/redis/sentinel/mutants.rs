@@ -62,6 +62,20 @@ pub const ANY_ANSWER_AGREES: Mutant = Mutant("any-answer-agrees");
 pub const IGNORE_OFFSET: Mutant = Mutant("ignore-offset");
 /// A Sentinel forgets other Sentinels that are down.
 pub const FORGET_DOWN_SENTINELS: Mutant = Mutant("forget-down-sentinels");
+/// No instance becomes SDOWN.
+pub(super) const OVERLOOK_SILENCE: Mutant = Mutant("overlook-silence");
+/// TILT never ends.
+pub(super) const ENDLESS_TILT: Mutant = Mutant("endless-tilt");
+/// A candidate without enough votes never gives up.
+pub(super) const ENDLESS_ELECTION: Mutant = Mutant("endless-election");
+/// A leader never ends its failover.
+pub(super) const ENDLESS_FAILOVER: Mutant = Mutant("endless-failover");
+/// A promotion is sent without `CONFIG REWRITE`.
+pub(super) const SKIP_REWRITE: Mutant = Mutant("skip-rewrite");
+/// A Sentinel does not read the replicas of the master from `INFO`.
+pub(super) const IGNORE_REPLICAS: Mutant = Mutant("ignore-replicas");
+/// A Sentinel names its first master to clients, also after a failover.
+pub(super) const NAME_FIRST_MASTER: Mutant = Mutant("name-first-master");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
@@ -194,6 +208,33 @@ pub const ALL: &[MutantInfo] = &[
         FORGET_DOWN_SENTINELS,
         "a Sentinel forgets other Sentinels that are down, which lowers the majority",
         &["leader-has-majority", "one-leader-per-epoch"],
+    ),
+    bug(
+        OVERLOOK_SILENCE,
+        "a Sentinel never considers an instance down",
+        &["silence-is-noticed", "failed-master-replaced"],
+    ),
+    bug(ENDLESS_TILT, "a Sentinel never leaves the mode TILT", &["tilt-decides-nothing"]),
+    bug(ENDLESS_ELECTION, "a candidate without enough votes never gives up", &["failovers-end"]),
+    bug(
+        ENDLESS_FAILOVER,
+        "a leader never ends its failover, although the promoted replica replies",
+        &["failovers-end", "failed-master-replaced"],
+    ),
+    bug(
+        SKIP_REWRITE,
+        "a replica is promoted without CONFIG REWRITE, and restarts as a replica",
+        &["sentinels-agree", "failed-master-replaced"],
+    ),
+    bug(
+        IGNORE_REPLICAS,
+        "after SENTINEL RESET, the replicas that the master lists are not discovered again",
+        &["sentinels-agree", "failed-master-replaced"],
+    ),
+    bug(
+        NAME_FIRST_MASTER,
+        "a Sentinel names its first master to clients, also after a failover",
+        &["operations-succeed", "requests-answered"],
     ),
 ];
 

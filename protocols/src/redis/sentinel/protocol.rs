@@ -2,7 +2,7 @@
 
 use sim_engine::{
     DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
-    Recorded, SetupError, SetupPart,
+    Recorded, SetupError, SetupPart, Strict,
 };
 
 use super::{invariants, mutants, recorded};
@@ -13,6 +13,9 @@ use crate::redis::own_config::Extremes;
 use crate::redis::roles::{RedisRole, Timer, sentinels};
 use crate::redis::state::Disk;
 use crate::redis::{RedisConfig, RedisNode, nodes};
+
+/// No disk fails a write, and no Sentinel enters TILT.
+const STRICT_FAULTS: &[&str] = &["crash", "kill-process", "partition", "delay", "loss"];
 
 /// Replication with automatic failover by Sentinels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,6 +43,14 @@ impl Protocol for RedisSentinel {
     const INCIDENTS: &'static [&'static str] = crate::redis::random::SENTINEL_INCIDENTS;
     const SPELLINGS: sim_engine::Spellings = crate::redis::spellings::REDIS;
     const KEEPS_ADDRESSES: bool = true;
+    /// Any replica can take over, so all must have a write on disk. A leader does not vote until
+    /// its failover has ended, so none can overlap with it if all three Sentinels must vote.
+    const STRICT: &'static [Strict] = &[Strict::under(STRICT_FAULTS).calm().with_fields(&[
+        ("config.appendonly", "true"),
+        ("config.appendfsync", "always"),
+        ("config.sentinel.quorum", "3"),
+        ("role.client.wait", r#"{"replicas": {replicas}, "timeout": "500ms"}"#),
+    ])];
 
     fn invariants() -> Vec<Box<dyn Invariant<Self::Node>>> {
         invariants::all()

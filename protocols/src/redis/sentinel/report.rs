@@ -4,7 +4,7 @@ use sim_engine::{Duration, Instant, NodeId};
 
 use super::failover::Phase;
 use super::instance::{INFO_PERIOD, Monitored, about, tenths};
-use super::mutants::{CONVERT_EARLY, IGNORE_OFFSET};
+use super::mutants::{CONVERT_EARLY, IGNORE_OFFSET, IGNORE_REPLICAS};
 use super::{Reconfiguration, Sentinel};
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
@@ -24,7 +24,7 @@ impl Sentinel {
                 let is_known = |known: &Monitored| {
                     known.node == replica.node && known.link.address >= replica.address
                 };
-                if !self.instances().any(is_known) {
+                if !self.instances().any(is_known) && !cx.mutant(IGNORE_REPLICAS) {
                     self.add_replica(cx, replica, out);
                     self.save(out);
                 }

@@ -10,7 +10,9 @@ use super::instance::{Tick, tenths};
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::roles::Timer;
-use crate::redis::sentinel::mutants::{FORGET_DOWN_SENTINELS, IGNORE_TILT, SAME_RANDOM_NUMBERS};
+use crate::redis::sentinel::mutants::{
+    ENDLESS_TILT, FORGET_DOWN_SENTINELS, IGNORE_TILT, OVERLOOK_SILENCE, SAME_RANDOM_NUMBERS,
+};
 use crate::redis::{Cx, Out, waits};
 
 /// The time between two ticks from which on a Sentinel does not trust its clock.
@@ -30,6 +32,7 @@ impl Sentinel {
             hello: Arc::new(self.hello(cx)),
             is_urgent: false,
             is_tilt: self.tilt_since.is_some(),
+            overlooks_silence: cx.mutant(OVERLOOK_SILENCE),
         };
         // Pings and `INFO` continue during TILT, so their results are recent when it ends.
         self.master.on_tick(&tick, out);
@@ -86,7 +89,9 @@ impl Sentinel {
                 "a negative time".to_owned()
             };
             out.emit(Fact::Sentinel(SentinelEvent::TiltEntered { jump }));
-        } else if self.tilt_since.is_some_and(|since| now.since(since) >= TILT_PERIOD) {
+        } else if self.tilt_since.is_some_and(|since| now.since(since) >= TILT_PERIOD)
+            && !cx.mutant(ENDLESS_TILT)
+        {
             self.tilt_since = None;
             out.explain_wait(|| Some(waits::for_end_of_tilt(TILT_PERIOD)));
             out.emit(Fact::Sentinel(SentinelEvent::TiltExited));

@@ -12,6 +12,7 @@ use super::{Caller, LinkState, Server};
 use crate::redis::admin::{Admin, AdminLine, Order, Series};
 use crate::redis::config::Overrides;
 use crate::redis::facts::Fact;
+use crate::redis::mutants::IGNORE_REPLICAOF;
 use crate::redis::process::ProcessFact;
 use crate::redis::roles::Port;
 use crate::redis::spellings::REDIS;
@@ -77,7 +78,9 @@ impl Server {
                 let wanted = (master, cx.node_list().address(master));
                 let is_same =
                     self.master.as_ref().is_some_and(|it| (it.node, it.address) == wanted);
-                self.follow(cx, master, out);
+                if !cx.mutant(IGNORE_REPLICAOF) {
+                    self.follow(cx, master, out);
+                }
                 if *rewrite {
                     self.rewrite_config(out);
                 }

@@ -4,6 +4,7 @@ use super::administration::report;
 use super::{Caller, Server};
 use crate::redis::admin::Paused;
 use crate::redis::message::Message;
+use crate::redis::mutants::LOADING_AFTER_RESTART;
 use crate::redis::state::{Command, Refusal, Reply};
 use crate::redis::{Cx, Out};
 
@@ -51,6 +52,9 @@ impl Server {
         match (access, &self.master) {
             (Access::Write, None) if lacks_replicas => Some(Refusal::NoReplicas),
             (Access::Write, Some(_)) => Some(Refusal::ReadOnly),
+            (Access::Write, None) if cx.mutant(LOADING_AFTER_RESTART) && cx.incarnation() > 0 => {
+                Some(Refusal::Loading)
+            }
             (Access::Ping | Access::Read, Some(master)) if is_stale(master) => {
                 Some(Refusal::MasterDown)
             }

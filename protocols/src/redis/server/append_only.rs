@@ -5,6 +5,7 @@ use sim_engine::{Duration, Instant, Ticket};
 
 use super::Server;
 use crate::redis::config::{AppendFsync, RedisConfig};
+use crate::redis::mutants::{IGNORE_APPEND_ERROR, REPLY_BEFORE_FSYNC};
 use crate::redis::process::ProcessFact;
 use crate::redis::roles::Timer;
 use crate::redis::state::{Change, Entry, Position, Rdb};
@@ -13,7 +14,7 @@ use crate::redis::{Cx, Out};
 /// The longest time for which writes stay in the process because a sync is running.
 const POSTPONEMENT_MAX: Duration = Duration::secs(2);
 /// The age at which Linux writes its cache by default.
-const WRITEBACK: Duration = Duration::secs(30);
+pub(in crate::redis) const WRITEBACK: Duration = Duration::secs(30);
 
 /// The state of an open file.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -97,7 +98,7 @@ impl Server {
             out.emit_now(ProcessFact::AofFsyncSlow.into());
         }
         file.postponed_since = None;
-        let is_required = policy == AppendFsync::Always;
+        let is_required = policy == AppendFsync::Always && !cx.mutant(REPLY_BEFORE_FSYNC);
         let entries = std::mem::take(&mut file.buffer);
         let change = Change::Append { entries, position: file.position, is_required };
         // A write to a file blocks while that file is being synced.
@@ -141,6 +142,9 @@ impl Server {
     pub(super) fn on_append_only_failed(&mut self, cx: &Cx<'_>, out: &mut Out) {
         let Some(file) = &mut self.append_only else { return };
         let was_syncing = file.syncing.take().is_some();
+        if cx.mutant(IGNORE_APPEND_ERROR) {
+            return;
+        }
         if file.unsynced_since.take().is_none() && !was_syncing {
             return;
         }

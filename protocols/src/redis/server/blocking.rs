@@ -47,6 +47,10 @@ pub(in crate::redis) enum Turn {
 }
 
 impl Blocking {
+    pub(super) fn is_active(&self) -> bool {
+        self.task.is_some() || !self.inbox.is_empty()
+    }
+
     fn defer(&mut self, event: EventOf) {
         if let Event::LinkUp(link) | Event::LinkDown { link, .. } = event
             && link.port != Port::Commands

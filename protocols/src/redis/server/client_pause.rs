@@ -5,6 +5,7 @@ use sim_engine::{Duration, Instant, LinkId};
 use super::Server;
 use crate::redis::admin::{Admin, Paused};
 use crate::redis::message::Message;
+use crate::redis::mutants::ENDLESS_PAUSE;
 use crate::redis::process::ProcessFact;
 use crate::redis::roles::{Port, Timer};
 use crate::redis::{Cx, Out};
@@ -42,7 +43,9 @@ impl Server {
         pause.paused = pause.paused.max(paused);
         pause.end = pause.end.max(now + length);
         let length = pause.end.since(now);
-        out.set_timer(UNPAUSE, length);
+        if !cx.mutant(ENDLESS_PAUSE) {
+            out.set_timer(UNPAUSE, length);
+        }
         out.emit(match pause.paused {
             Paused::Writes => ProcessFact::WritesPaused { length }.into(),
             Paused::All => ProcessFact::ClientsPaused { length }.into(),

@@ -12,6 +12,7 @@ mod commands;
 mod cron;
 mod failover;
 mod full_sync;
+mod holds;
 mod inspection;
 mod loading;
 mod master_link;
@@ -24,8 +25,10 @@ mod start;
 mod wait;
 
 pub(super) use admission::Access;
+pub(super) use append_only::WRITEBACK;
 pub(super) use blocking::Turn;
 pub use commands::Caller;
+pub(super) use holds::Hold;
 pub use master_link::{LinkState, MasterLink};
 pub use replicas::Replica;
 
@@ -44,7 +47,7 @@ use self::snapshots::{Save, Snapshots};
 use self::wait::Waiting;
 use crate::redis::config::RedisConfig;
 use crate::redis::message::{Message, PART};
-use crate::redis::mutants::{REVERSE_BACKLOG, SEND_LATE};
+use crate::redis::mutants::{REVERSE_BACKLOG, SEND_LATE, SILENT_AFTER_RESTART};
 use crate::redis::roles::{Port, Timer};
 use crate::redis::state::{
     Backlog, Command, Disk, Entry, Keyspace, Position, Rdb, ReplicaState, ReplicationId,
@@ -167,6 +170,7 @@ impl Server {
         match message {
             Message::Stream(entry) => self.on_stream(cx, entry, out),
             Message::Ack(offset) => self.on_ack(cx, link.peer, offset, out),
+            Message::Command { .. } if cx.mutant(SILENT_AFTER_RESTART) && cx.incarnation() > 0 => {}
             Message::Command { number, command } => {
                 let caller = Caller { link, number };
                 if let Some(reply) = self.execute(cx, caller, &command, out) {

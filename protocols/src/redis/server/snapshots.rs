@@ -58,7 +58,7 @@ impl Server {
     }
 
     /// The time to save the keys, without that to create a process.
-    pub(super) fn save_time(&self, config: &RedisConfig) -> Duration {
+    pub(in crate::redis) fn save_time(&self, config: &RedisConfig) -> Duration {
         config.rdb_key_save_delay.times(self.keyspace.len())
             + transfer_time(self.keyspace.bytes(), config.rdb_save_rate)
     }

@@ -1,11 +1,15 @@
 //! Linearizability, with lost keys as a known limit.
 
 use history_checkers::Model;
-use sim_engine::{End, Invariant, Look, Meaning, Operation, OperationRecord, Reads, Violation};
+use sim_engine::{
+    End, Instant, Invariant, Look, Meaning, NodeId, Operation, OperationRecord, Reads, Violation,
+};
 
 use super::ALL_COPIES_FAILED;
+use super::write_offs::WriteOffs;
 use crate::kit::{LINEARIZABILITY, LinearizableHistory};
 use crate::sharding::ShardingNode;
+use crate::sharding::admin::Admin;
 use crate::sharding::config::ShardingConfig;
 use crate::sharding::state::{Change, Plan};
 
@@ -15,11 +19,13 @@ pub(super) struct Linearizable {
     check: LinearizableHistory,
     /// The plans with a write-off that have reached a disk.
     write_offs: Vec<Plan>,
+    commands: WriteOffs,
 }
 
 impl Default for Linearizable {
     fn default() -> Self {
-        Self { check: LinearizableHistory::new(Model::Register, &[]), write_offs: Vec::new() }
+        let check = LinearizableHistory::new(Model::Register, &[]);
+        Self { check, write_offs: Vec::new(), commands: WriteOffs::default() }
     }
 }
 
@@ -41,10 +47,15 @@ impl Invariant<ShardingNode> for Linearizable {
         Reads::DISKS
     }
 
+    fn commanded(&mut self, _: Instant, _: NodeId, command: &Admin) {
+        self.commands.note(command);
+    }
+
     fn look(&mut self, look: &Look<'_, ShardingNode>) -> Result<(), Violation> {
         for change in look.synced {
             if let Change::Adopt(_, plan) = change
                 && !plan.failed.is_empty()
+                && self.commands.cover(plan, look)
                 && self.write_offs.last().is_none_or(|last| last.stage.version < plan.stage.version)
             {
                 self.write_offs.push(plan.clone());

@@ -3,6 +3,7 @@
 mod history;
 mod owners;
 mod rebalancing;
+mod write_offs;
 
 pub(super) use rebalancing::recovery_time;
 

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Invariant, InvariantInfo, Key, Look, NodeId, Reads, Violation};
+use sim_engine::{Instant, Invariant, InvariantInfo, Key, Look, NodeId, Reads, Violation};
 
 use super::ALL_COPIES_FAILED;
+use super::write_offs::WriteOffs;
 use crate::kit::safety;
 use crate::sharding::ShardingNode;
+use crate::sharding::admin::Admin;
 use crate::sharding::config::ShardingConfig;
 use crate::sharding::roles::coordinator;
 use crate::sharding::state::{Change, Plan};
@@ -27,6 +29,7 @@ pub(super) struct KeysAtOwners {
     /// The servers that still use a map from before their write-off, with the version of that. The
     /// keys that they store meanwhile are no part of the system.
     written_off: VecMap<NodeId, u64>,
+    commands: WriteOffs,
     exercised: u64,
 }
 
@@ -55,7 +58,7 @@ impl KeysAtOwners {
             let owner = look.node_list().name(owner);
             let why = format!("{owner} owns {key} in map {version} but does not have it");
             let violation = Violation::new(why, [look.event]);
-            if !plan.loses(key) {
+            if !plan.loses(key) || !self.commands.cover(plan, look) {
                 return Err(violation);
             }
             exempt.get_or_insert(violation.exempt_if(true, ALL_COPIES_FAILED));
@@ -73,6 +76,10 @@ impl Invariant<ShardingNode> for KeysAtOwners {
 
     fn reads(&self, _: &ShardingConfig) -> Reads {
         Reads::DISKS
+    }
+
+    fn commanded(&mut self, _: Instant, _: NodeId, command: &Admin) {
+        self.commands.note(command);
     }
 
     fn look(&mut self, look: &Look<'_, ShardingNode>) -> Result<(), Violation> {

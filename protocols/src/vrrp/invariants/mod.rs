@@ -12,8 +12,8 @@ use super::config::{VrrpConfig, routers};
 use super::server::Host;
 use crate::kit::time_bounds::{Delays, Replies, Timeout};
 use crate::kit::{
-    REQUESTS_ANSWERED, RecoveringService, RequestsAnswered, ServiceNode, boxed, impairment,
-    liveness, safety,
+    OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered,
+    ServiceNode, boxed, impairment, liveness, safety,
 };
 
 const ONLY_MASTERS_ADVERTISE: InvariantInfo = safety(
@@ -44,6 +44,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     CLIENTS_FOLLOW_MASTER,
     ONE_MASTER,
     REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
 ];
 
 pub(super) fn all() -> Vec<Box<dyn Invariant<VrrpNode>>> {
@@ -53,6 +54,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<VrrpNode>>> {
         boxed::<_, clients::ClientsFollowMaster>(),
         boxed::<_, masters::OneMaster>(),
         boxed::<_, RequestsAnswered<VrrpNode>>(),
+        boxed::<_, OperationsSucceed<VrrpNode>>(),
     ]
 }
 

@@ -20,6 +20,10 @@ pub(super) struct SessionLifetime {
     leaders: VecMap<NodeId, Signs>,
     /// The sessions whose clients have called `close`.
     closed: Vec<Session>,
+    /// The sessions that each learner has heard from since its last reply to a ping.
+    heard: VecMap<NodeId, Vec<Session>>,
+    /// Those that it has left out of that reply. The leader should have had them.
+    omitted: VecMap<NodeId, Vec<Session>>,
     exercised: u64,
 }
 
@@ -40,29 +44,36 @@ struct Sign {
 }
 
 /// The session on the connection that carries a message of a client.
-fn session_of(delivery: &Delivery<'_, ZabNode>) -> Option<Session> {
+pub(super) fn session_of(delivery: &Delivery<'_, ZabNode>) -> Option<Session> {
     delivery.memory(delivery.to)?.server()?.session_of(delivery.from)
 }
 
 impl Signs {
+    fn touch(&mut self, session: Session, delivery: &Delivery<'_, ZabNode>) {
+        let at = delivery.machine(delivery.to).monotonic;
+        self.latest.insert(session, Sign { at, event: delivery.event });
+    }
+
     fn record(&mut self, delivery: &Delivery<'_, ZabNode>) {
-        let mut touch = |session: Session| {
-            let at = delivery.machine(delivery.to).monotonic;
-            self.latest.insert(session, Sign { at, event: delivery.event });
-        };
         match delivery.message {
-            Message::PingReply { sessions } => sessions.iter().copied().for_each(touch),
+            Message::PingReply { sessions } => {
+                for session in sessions {
+                    self.touch(*session, delivery);
+                }
+            }
             Message::ClientPing | Message::ClientRequest { .. } | Message::ClientSync => {
-                session_of(delivery).into_iter().for_each(touch);
+                if let Some(session) = session_of(delivery) {
+                    self.touch(session, delivery);
+                }
             }
             // A server that the client has left does not speak for it.
             Message::Forward { session, .. }
                 if self.owners.get(&session.client).is_none_or(|owner| *owner == delivery.from) =>
             {
-                touch(*session);
+                self.touch(*session, delivery);
             }
             Message::CreateSession { session, .. } | Message::Revalidate { session } => {
-                touch(*session);
+                self.touch(*session, delivery);
                 self.owners.insert(session.client, delivery.from);
             }
             Message::Connect { .. } => {
@@ -114,7 +125,11 @@ impl SessionLifetime {
                 let signs = Signs { began, latest: VecMap::new(), owners: VecMap::new() };
                 self.leaders.insert(look.node, signs);
             }
-            Fact::Looking { .. } => drop(self.leaders.remove(&look.node)),
+            Fact::Looking { .. } => {
+                self.leaders.remove(&look.node);
+                self.heard.remove(&look.node);
+                self.omitted.remove(&look.node);
+            }
             Fact::SessionExpired { client, session: number, .. } => {
                 return self.check_expiry(Session { client, number }, event, look);
             }
@@ -138,7 +153,7 @@ impl Invariant<ZabNode> for SessionLifetime {
     }
 
     fn reads(&self, _: &ZabConfig) -> Reads {
-        Reads::facts(SESSIONS.and(ROLES))
+        Reads::facts(SESSIONS.and(ROLES)).and(Reads::messages(SESSIONS))
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -151,10 +166,26 @@ impl Invariant<ZabNode> for SessionLifetime {
         }
         if let Some(signs) = self.leaders.get_mut(&delivery.to) {
             signs.record(delivery);
+            if let Message::PingReply { .. } = delivery.message {
+                let omitted = self.omitted.remove(&delivery.from).unwrap_or_default();
+                for session in omitted {
+                    signs.touch(session, delivery);
+                }
+            }
+        } else if let Message::ClientPing | Message::ClientRequest { .. } = delivery.message {
+            self.heard.entry(delivery.to).or_default().extend(session_of(delivery));
         }
     }
 
     fn look(&mut self, look: &Look<'_, ZabNode>) -> Result<(), Violation> {
+        for (_, _, message) in look.sent() {
+            if let Message::PingReply { sessions } = message
+                && let Some(heard) = self.heard.get_mut(&look.node)
+            {
+                let omitted = heard.drain(..).filter(|session| !sessions.contains(session));
+                self.omitted.entry(look.node).or_default().extend(omitted);
+            }
+        }
         look.facts().try_for_each(|(event, fact)| self.check(fact, event, look))
     }
 

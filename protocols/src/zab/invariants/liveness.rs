@@ -7,6 +7,7 @@ use sim_engine::{
 
 use super::backoff::Backoff;
 use super::followers::Followers;
+use super::known_epochs::KnownEpochs;
 use super::timing::establishment;
 use crate::kit::{RecoveringService, RecoveryWatch, impairment, liveness, too_slow, with_clients};
 use crate::zab::ZabNode;
@@ -129,6 +130,7 @@ pub(super) struct ServersRejoin {
     watch: RecoveryWatch,
     followers: Followers,
     backoff: Backoff,
+    known_epochs: KnownEpochs,
     /// When the last epoch began.
     established: Instant,
     /// Why a server can still be waiting to repeat its vote.
@@ -174,10 +176,12 @@ impl Invariant<ZabNode> for ServersRejoin {
 
     fn delivered(&mut self, delivery: &Delivery<'_, ZabNode>) {
         self.followers.record(delivery);
+        self.known_epochs.note_delivery(delivery);
     }
 
     fn look(&mut self, look: &Look<'_, ZabNode>) -> Result<(), Violation> {
         self.backoff.note_step(look);
+        self.known_epochs.note_step(look);
         if look.facts().any(|(_, fact)| matches!(fact, Fact::NewEpoch { .. })) {
             self.established = look.at;
         }
@@ -212,7 +216,8 @@ impl Invariant<ZabNode> for ServersRejoin {
                 let since = self.watch.since();
                 let why = format!("{name} follows no leader, although it recovered at {since}");
                 let violation = Violation::new(why, [recovery.event]);
-                return Err(violation.exempt_if(is_ahead(id), LATER_EPOCH));
+                let is_limit = is_ahead(id) && self.known_epochs.was_unaware(leader, epoch);
+                return Err(violation.exempt_if(is_limit, LATER_EPOCH));
             }
         }
         self.exercised += u64::from(self.late_vote.is_none());

@@ -1,12 +1,14 @@
 //! The invariants of ZAB. Junqueira, Reed and Serafini define integrity, total order, agreement and
 //! the three forms of primary order; equal states at each index imply total order and agreement.
 
+mod abandoned;
 mod backoff;
 mod consistency;
 mod epochs;
 mod expiry;
 mod followers;
 mod histories;
+mod known_epochs;
 mod liveness;
 mod moves;
 mod order;
@@ -23,16 +25,17 @@ pub use order::{Integrity, PrimaryOrder};
 pub use sessions::{EphemeralLifetime, SessionOrder, WatchOrder};
 pub(super) use timing::recovery_time;
 
+use abandoned::SessionsEnd;
 use expiry::SessionLifetime;
 use liveness::ServersRejoin;
 use moves::MovingSessions;
-use requests::AnsweredAfterBackoff;
+use requests::AfterBackoff;
 use sim_engine::{Invariant, InvariantInfo, InvariantKind};
 
 use super::ZabNode;
 use crate::kit::{
-    Durability, ElectionSafety, FactInvariant, LeaderCompleteness, REQUESTS_ANSWERED,
-    StateMachineSafety, each_fact,
+    Durability, ElectionSafety, FactInvariant, LeaderCompleteness, OPERATIONS_SUCCEED,
+    OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered, StateMachineSafety, each_fact,
 };
 
 const fn info(name: &'static str, short: &'static str, statement: &'static str) -> InvariantInfo {
@@ -57,6 +60,8 @@ pub(super) const INFO: &[InvariantInfo] = &[
     LeaderEstablished::INFO,
     REQUESTS_ANSWERED,
     ServersRejoin::INFO,
+    OPERATIONS_SUCCEED,
+    SessionsEnd::INFO,
 ];
 
 /// Creates all invariants for a run.
@@ -76,7 +81,9 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<ZabNode>>> {
         each_fact::<_, WatchOrder>(),
         Box::<SequentialConsistency>::default(),
         Box::<LeaderEstablished>::default(),
-        Box::<AnsweredAfterBackoff>::default(),
+        Box::<AfterBackoff<RequestsAnswered<_>>>::default(),
         Box::<ServersRejoin>::default(),
+        Box::<AfterBackoff<OperationsSucceed<_>>>::default(),
+        Box::<SessionsEnd>::default(),
     ]
 }

@@ -3,18 +3,18 @@
 use sim_engine::{Invariant, Look, Recovery, Violation};
 
 use super::backoff::{Backoff, late_client};
-use crate::kit::{RequestsAnswered, reply_limit};
+use crate::kit::reply_limit;
 use crate::zab::ZabNode;
 
 #[derive(Debug, Default)]
-pub(super) struct AnsweredAfterBackoff {
-    requests: RequestsAnswered<ZabNode>,
+pub(super) struct AfterBackoff<I> {
+    requests: I,
     backoff: Backoff,
     /// Why a client has waited too long without a violation.
     late_election: Option<String>,
 }
 
-impl Invariant<ZabNode> for AnsweredAfterBackoff {
+impl<I: Invariant<ZabNode>> Invariant<ZabNode> for AfterBackoff<I> {
     fn name(&self) -> &'static str {
         self.requests.name()
     }

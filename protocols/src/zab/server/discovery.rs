@@ -11,7 +11,7 @@ use super::{Cx, Handler, HandlerStage, Leader, Out, Phase, Role, Server, Session
 use crate::vec_map::VecMap;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
-use crate::zab::mutants::{EPOCH_NOT_DURABLE, VOTE_WITHOUT_ZXID};
+use crate::zab::mutants::{EPOCH_NOT_DURABLE, OWN_EPOCH_ONLY, VOTE_WITHOUT_ZXID};
 use crate::zab::roles::{Alarm, Port};
 use crate::zab::state::{Delta, Tree, Zxid};
 
@@ -55,7 +55,9 @@ impl Server {
             // The epoch is chosen once. A late learner accepts it or leaves.
             return leader.send(from, Message::LeaderInfo { epoch: leader.epoch }, out);
         }
-        leader.accepted = leader.accepted.max(accepted);
+        if !cx.mutant(OWN_EPOCH_ONLY) {
+            leader.accepted = leader.accepted.max(accepted);
+        }
         leader.connected.insert(from);
         self.choose_epoch(cx, out);
     }

@@ -10,7 +10,7 @@ use crate::zab::facts::Fact;
 use crate::zab::message::{Message, Sync};
 use crate::zab::mutants::{
     ACK_BEFORE_FSYNC, ACK_NEWLEADER_UNLOGGED, COMMITTED_HOLE, EPOCH_BEFORE_LOG, EPOCH_NOT_DURABLE,
-    NO_EPOCH_CHECK, PARTIAL_SNAP, TRUNC_LOG_ONLY, WRITER_SURVIVES,
+    NO_EPOCH_CHECK, OMITS_SESSIONS, PARTIAL_SNAP, TRUNC_LOG_ONLY, WRITER_SURVIVES,
 };
 use crate::zab::roles::Port;
 use crate::zab::state::{Delta, Entry, Snapshot, Zxid};
@@ -105,7 +105,10 @@ impl Server {
             // The thread that would answer waits for the history to reach the disk.
             Message::Ping if learner.has_history && learner.epoch_write.is_some() => {}
             Message::Ping => {
-                let sessions = self.clients.take_touched();
+                let mut sessions = self.clients.take_touched();
+                if cx.mutant(OMITS_SESSIONS) {
+                    sessions.clear();
+                }
                 self.to_leader_now(Message::PingReply { sessions }, out);
             }
             Message::LeaderInfo { epoch } => self.on_epoch(cx, epoch, out),

@@ -11,7 +11,7 @@ use super::{Cx, HandlerStage, Out, Phase, Role, Server};
 use crate::kit::LogStart;
 use crate::zab::facts::Fact;
 use crate::zab::message::{Message, Sync};
-use crate::zab::mutants::OBSERVER_COUNTS;
+use crate::zab::mutants::{FORGETS_SESSIONS, OBSERVER_COUNTS};
 use crate::zab::roles::Alarm;
 use crate::zab::state::{CommittedLog, Entry, Snapshot, SyncKind, Zxid, decide};
 
@@ -106,7 +106,9 @@ impl Server {
         // only proposed (ZAB paper, phase 2).
         self.committed = index;
         leader.prepared = self.tree.clone();
-        leader.sessions.restart(cx, &self.tree);
+        if !cx.mutant(FORGETS_SESSIONS) {
+            leader.sessions.restart(cx, &self.tree);
+        }
         for learner in leader.learners_at(HandlerStage::Synced) {
             leader.send(learner, Message::UpToDate { epoch }, out);
         }

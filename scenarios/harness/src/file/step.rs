@@ -145,7 +145,8 @@ pub enum ActionFile {
         #[schemars(schema_with = "schema::admin")]
         command: Value,
     },
-    /// Holds matching messages that are sent from now on, until a step `release`.
+    /// Holds matching messages that are sent from now on, until a step `release` or the change in
+    /// `until`.
     Hold(ChooseFile),
     /// Drops matching messages that are sent from now on.
     Drop(ChooseFile),

@@ -195,6 +195,37 @@ impl Operation {
         let ("delete", key) = words.split() else { return None };
         key.parse().ok()
     }
+
+    /// Returns the keys that it reads or changes, as far as they are known.
+    pub fn keys(&self) -> impl Iterator<Item = Key> + use<> {
+        let (first, second) = match *self {
+            Self::Read { key }
+            | Self::Write { key, .. }
+            | Self::Cas { key, .. }
+            | Self::Append { key, .. }
+            | Self::Increment { key }
+            | Self::Acquire { lock: key }
+            | Self::Release { lock: key } => (Some(key), None),
+            Self::Transfer { from, to, .. } => (Some(from), Some(to)),
+            Self::Custom(_) => (self.deleted_key(), None),
+        };
+        first.into_iter().chain(second)
+    }
+
+    /// Returns `true` if the data can let it fail, as a `cas` that finds another value.
+    pub fn has_condition(&self) -> bool {
+        match self {
+            Self::Read { .. }
+            | Self::Write { .. }
+            | Self::Append { .. }
+            | Self::Increment { .. } => false,
+            Self::Cas { .. }
+            | Self::Acquire { .. }
+            | Self::Release { .. }
+            | Self::Transfer { .. } => true,
+            Self::Custom(_) => self.deleted_key().is_none(),
+        }
+    }
 }
 
 impl fmt::Display for Operation {

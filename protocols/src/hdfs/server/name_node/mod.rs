@@ -68,7 +68,7 @@ impl NameNode {
         }
     }
 
-    pub(super) const fn is_standby(&self) -> bool {
+    pub(in crate::hdfs) const fn is_standby(&self) -> bool {
         self.writer.is_none()
     }
 

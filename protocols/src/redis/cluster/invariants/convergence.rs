@@ -3,15 +3,18 @@
 use std::collections::BTreeMap;
 
 use sim_engine::{
-    Delivery, Duration, Invariant, InvariantInfo, Moment, NodeId, Reads, Recovery, Violation,
+    Delivery, Duration, Instant, Invariant, InvariantInfo, Moment, NodeId, Reads, Recovery,
+    Violation,
 };
 
 use super::clocks::{Clocks, LATE_PINGS};
 use super::evidence::{NodeSet, packet};
 use super::recovery::{Times, instability, suspension, views};
 use super::settling::{BORROWED_EPOCH, BorrowedEpochs, Condition};
+use super::strangers::{Strangers, reaches};
 use super::{Findings, Step};
 use crate::kit::{RecoveryInvariant, RecoveryWatch, liveness};
+use crate::redis::admin::Admin;
 use crate::redis::cluster::node::count;
 use crate::redis::invariants::slot;
 use crate::redis::state::cluster::{SLOTS, Slots};
@@ -20,7 +23,8 @@ use crate::redis::{RedisConfig, RedisNode};
 pub(super) const VIEWS_CONVERGE: InvariantInfo = liveness(
     "views-converge",
     "all views converge",
-    "after a recovery, all nodes agree on roles and on the masters that own the slots",
+    "after a recovery, all nodes know each other, and agree on roles and on the masters that own \
+     the slots",
 );
 
 pub(super) const EPOCHS_DIFFER: InvariantInfo = liveness(
@@ -116,6 +120,13 @@ impl Condition for ViewsConverge {
         }
     }
 
+    fn check_tables(
+        recovery: &Recovery<'_, RedisNode>,
+        strangers: &Strangers,
+    ) -> Result<(), Violation> {
+        strangers.check(recovery)
+    }
+
     fn check(
         &self,
         recovery: &Recovery<'_, RedisNode>,
@@ -191,7 +202,12 @@ impl RecoveryInvariant<RedisNode> for EpochsDiffer {
         let mut masters = BTreeMap::new();
         for (id, node) in views.iter().filter(|(_, node)| node.is_master()) {
             let epoch = node.conf().config_epoch(*id);
-            if let Some(other) = masters.insert(epoch, *id).filter(|it| node.conf().knows(*it)) {
+            // `views-converge` demands a cause for two nodes that do not reach each other.
+            let is_peer = |other: &NodeId| {
+                reaches(node, *other, recovery)
+                    && views.get(other).is_some_and(|view| reaches(view, *id, recovery))
+            };
+            if let Some(other) = masters.insert(epoch, *id).filter(is_peer) {
                 let [one, two] = [other, *id].map(|id| recovery.node_list().name(id));
                 return Err(Violation::new(
                     format!("{one} and {two} both have configuration epoch {epoch}"),
@@ -207,6 +223,7 @@ impl RecoveryInvariant<RedisNode> for EpochsDiffer {
 pub(super) struct FailureDetected {
     watch: RecoveryWatch,
     clocks: Clocks,
+    strangers: Strangers,
     exercised: u64,
 }
 
@@ -227,13 +244,21 @@ impl Invariant<RedisNode> for FailureDetected {
         self.clocks.delivered(delivery);
     }
 
+    fn commanded(&mut self, at: Instant, node: NodeId, command: &Admin) {
+        self.strangers.commanded(at, node, command);
+    }
+
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+        self.strangers.look(look);
         self.clocks.look(look);
         Ok(())
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
-        if !self.watch.is_due_unless(recovery, suspension) {
+        let is_due = self
+            .watch
+            .is_due_unless(recovery, |it| suspension(it).or_else(|| self.strangers.suspension(it)));
+        if !is_due {
             return Ok(());
         }
         let result = self.check(recovery);

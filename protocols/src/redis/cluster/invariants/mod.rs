@@ -12,11 +12,14 @@ mod recovery;
 mod redirects;
 mod rejoin;
 mod resharding;
+mod service;
 mod settling;
 mod silence;
+mod strangers;
 mod votes;
 
 pub(super) use recovery::recovery_time;
+pub(in crate::redis) use service::{may_refuse, settling_time};
 
 use sim_engine::{EventId, Invariant, InvariantInfo, Look, Violation};
 
@@ -26,13 +29,16 @@ use self::elections::{OneOwnerPerEpoch, WinnerHasMajority};
 use self::failures::{FailIsBroadcast, FailNeedsMajority};
 use self::health::ClusterState;
 use self::keys::KeysAtOwner;
-use self::redirects::AskKeepsMap;
+use self::redirects::{AskKeepsMap, OneKeyNeedsNoRetry};
 use self::rejoin::MembersRejoin;
 use self::resharding::ReshardingKeepsKeys;
+use self::service::InCluster;
 use self::settling::Settled;
 use self::votes::{VoteRules, VoteUniqueness};
 use super::node::Member;
-use crate::kit::each_recovery;
+use crate::kit::{
+    OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered, each_recovery,
+};
 use crate::redis::invariants::{ACKNOWLEDGED_WRITES, AcknowledgedWrites};
 use crate::redis::{Instance, RedisNode};
 
@@ -49,11 +55,14 @@ pub const INFO: &[InvariantInfo] = &[
     KeysAtOwner::INFO,
     ReshardingKeepsKeys::INFO,
     AskKeepsMap::INFO,
+    OneKeyNeedsNoRetry::INFO,
     ACKNOWLEDGED_WRITES,
     convergence::VIEWS_CONVERGE,
     convergence::EPOCHS_DIFFER,
     convergence::FAILURE_DETECTED,
     rejoin::MEMBERS_REJOIN,
+    REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
 ];
 
 /// Creates the invariants for a run.
@@ -70,11 +79,14 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
         Box::new(KeysAtOwner::default()),
         Box::new(ReshardingKeepsKeys::default()),
         Box::new(AskKeepsMap::default()),
+        Box::new(OneKeyNeedsNoRetry::default()),
         Box::new(AcknowledgedWrites::default()),
         Box::new(Settled::<ViewsConverge>::default()),
         each_recovery::<_, EpochsDiffer>(),
         Box::new(FailureDetected::default()),
         Box::new(Settled::<MembersRejoin>::default()),
+        Box::new(InCluster::<RequestsAnswered<RedisNode>>::default()),
+        Box::new(InCluster::<OperationsSucceed<RedisNode>>::default()),
     ]
 }
 

@@ -3,6 +3,7 @@
 use sim_engine::{DiskSpec, Duration, Link, NodeId, Recovery};
 
 use super::member;
+use super::strangers::joins;
 use crate::kit::{connection_fault, node_fault, too_slow};
 use crate::redis::cluster::node::Member;
 use crate::redis::invariants::{CRON, SNAPSHOT_MIN, server_fault};
@@ -47,6 +48,17 @@ impl Times {
         self.config.cluster.node_timeout.times(2) + Duration::secs(1)
     }
 
+    /// Until gossip has named each node to all others. Its entries are drawn, so it takes longer
+    /// than a round of pings.
+    pub(super) fn spreading(self) -> Duration {
+        self.gossip().times(2)
+    }
+
+    /// Until FAIL is cleared, and a master that was in a minority serves again.
+    pub(super) fn readmission(self) -> Duration {
+        self.gossip().times(2) + self.config.cluster.rejoin_delay()
+    }
+
     /// The longest wait for a pong of a voter: it saves the new epoch, and then its vote.
     pub(super) fn silence_in_election(self) -> Duration {
         self.round_trip + self.sync.times(2)
@@ -68,8 +80,7 @@ impl Times {
     /// master that was in a minority serves again.
     pub(super) fn rejoin(self, snapshot: Duration) -> Duration {
         let replica = self.config.repl_timeout + CRON.times(2) + self.synchronization(snapshot);
-        let master = self.gossip() + self.config.cluster.rejoin_delay();
-        self.gossip() + replica.max(master)
+        self.readmission().max(self.gossip() + replica)
     }
 }
 
@@ -91,7 +102,7 @@ pub(super) fn views<'a>(recovery: &Recovery<'a, RedisNode>) -> VecMap<NodeId, &'
     recovery.node_list().ids().filter_map(|id| Some((id, member(recovery.memory(id))?))).collect()
 }
 
-/// Returns why gossip need not reach all nodes.
+/// Returns why gossip need not reach all nodes that know each other.
 pub(super) fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     let counts = |id: &NodeId| recovery.is_up(*id) || recovery.window.core.contains(id);
     let nodes: Vec<NodeId> = servers(recovery.node_list()).filter(counts).collect();
@@ -99,23 +110,23 @@ pub(super) fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
         .or_else(|| node_fault(recovery, &nodes))
         .or_else(|| connection_fault(recovery, &nodes))
         .or_else(|| server_fault(recovery))
-        .or_else(|| estrangement(recovery))
+        .or_else(|| lost_addresses(recovery))
 }
 
-/// Returns why some nodes need `CLUSTER MEET` to reach each other. A node with a new address finds
-/// all that have kept theirs.
-fn estrangement(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
+/// Returns why nodes with new addresses need not find each other. Each finds all that have kept
+/// theirs, and the gossip of one of those is enough.
+fn lost_addresses(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     let node_list = recovery.node_list();
-    if servers(node_list).filter(|id| node_list.address(*id) > 0).count() > 1 {
+    let has_moved = |id: &NodeId| node_list.address(*id) > 0;
+    // The first moved node needs no gossip.
+    servers(node_list).filter(has_moved).nth(1)?;
+    let is_fixed = |id: NodeId| !has_moved(&id) && recovery.is_up(id) && !joins(id, recovery);
+    let is_unknown = |id: NodeId| has_moved(&id) && joins(id, recovery);
+    if !servers(node_list).any(is_fixed) || servers(node_list).any(is_unknown) {
         return Some("several nodes have new addresses".to_owned());
     }
-    let is_estranged = |id: &NodeId| {
-        let conf = member(recovery.memory(*id)).map_or(&recovery.durable(*id).nodes, Member::conf);
-        conf.has_removals || conf.exists() && conf.identity(*id).id != 0
-    };
-    servers(node_list)
-        .find(is_estranged)
-        .map(|id| format!("{} has forgotten nodes", node_list.name(id)))
+    let times = Times::of(recovery);
+    too_slow("gossip", times.spreading() + times.gossip(), recovery.window.length())
 }
 
 /// Returns why the roles need not become stable.

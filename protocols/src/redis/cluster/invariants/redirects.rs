@@ -1,10 +1,11 @@
-//! The slot maps of clients.
+//! The slot maps of clients, and the errors that they get during a migration.
 
-use sim_engine::{Invariant, InvariantInfo, Reads, Violation};
+use sim_engine::{End, Ending, Invariant, InvariantInfo, Reads, Violation};
 
 use super::{Step, violation};
 use crate::kit::safety;
 use crate::redis::cluster::facts::{ClusterFact, REDIRECTS};
+use crate::redis::cluster::node::{CROSS_SLOT, TRY_AGAIN};
 use crate::redis::facts::Fact;
 use crate::redis::{Connections, RedisConfig, RedisNode};
 
@@ -53,5 +54,50 @@ impl Invariant<RedisNode> for AskKeepsMap {
 
     fn exercised(&self) -> u64 {
         self.asked
+    }
+}
+
+/// Each operation of a client is a command with one key.
+#[derive(Debug, Default)]
+pub(super) struct OneKeyNeedsNoRetry {
+    exercised: u64,
+}
+
+impl OneKeyNeedsNoRetry {
+    pub(super) const INFO: InvariantInfo = safety(
+        "tryagain-needs-several-keys",
+        "TRYAGAIN needs several keys",
+        "a command with one key is never refused with TRYAGAIN or CROSSSLOT",
+    );
+}
+
+impl Invariant<RedisNode> for OneKeyNeedsNoRetry {
+    fn name(&self) -> &'static str {
+        Self::INFO.name
+    }
+
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::NOTHING
+    }
+
+    fn look(&mut self, _: &Step<'_>) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    fn at_end(&mut self, end: &End<'_, RedisNode>) -> Result<(), Violation> {
+        for record in &end.history.operations {
+            let Some(ended) = &record.ended else { continue };
+            self.exercised += 1;
+            if let Ending::Failed(reason @ (TRY_AGAIN | CROSS_SLOT)) = ended.ending {
+                let client = end.node_list().name(record.client);
+                let why = format!("a command of {client} with one key is refused: {reason}");
+                return Err(Violation::new(why, [record.invoked, ended.event]));
+            }
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
     }
 }

@@ -8,7 +8,9 @@ use super::Step;
 use super::elections::VOTES_KEPT;
 use super::evidence::header;
 use super::recovery::views;
+use super::strangers::Strangers;
 use crate::kit::{RecoveryWatch, too_slow};
+use crate::redis::admin::Admin;
 use crate::redis::cluster::facts::ClusterFact::{ElectionWon, EpochCollision, ReplicaMigration};
 use crate::redis::cluster::node::Member;
 use crate::redis::facts::Fact;
@@ -39,6 +41,11 @@ pub(super) trait Condition: Debug + Default {
     /// Returns why the condition can be false for a moment at the end of this recovery.
     fn disturbance(&self, _recovery: &Recovery<'_, RedisNode>) -> Option<String> {
         None
+    }
+
+    /// Checks what does not depend on the roles, so that no failover excuses it.
+    fn check_tables(_: &Recovery<'_, RedisNode>, _: &Strangers) -> Result<(), Violation> {
+        Ok(())
     }
 
     /// Returns how often the condition applied.
@@ -86,6 +93,7 @@ pub(super) struct Settled<C> {
     condition: C,
     watch: RecoveryWatch,
     epochs: BorrowedEpochs,
+    strangers: Strangers,
     /// The last failover or migration of a replica.
     changed_at: Option<Instant>,
     /// How often each node has won with each epoch.
@@ -149,7 +157,12 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
         self.condition.delivered(delivery);
     }
 
+    fn commanded(&mut self, at: Instant, node: NodeId, command: &Admin) {
+        self.strangers.commanded(at, node, command);
+    }
+
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+        self.strangers.look(look);
         self.condition.look(look);
         let is_change = |fact: &Fact| {
             matches!(fact, Fact::Cluster(ElectionWon { .. } | ReplicaMigration { .. }))
@@ -174,9 +187,13 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
 
     fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
         self.unsettled = None;
-        if !self.watch.is_due_unless(recovery, C::suspension) {
+        let is_due = self.watch.is_due_unless(recovery, |it| {
+            C::suspension(it).or_else(|| self.strangers.suspension(it))
+        });
+        if !is_due {
             return Ok(());
         }
+        C::check_tables(recovery, &self.strangers).inspect_err(|_| self.exercised += 1)?;
         let result = self.condition.check(recovery, &self.epochs);
         if result.is_err() {
             self.unsettled =

@@ -5,7 +5,9 @@ use sim_engine::{Event, Key, LinkId, NodeId};
 use super::Member;
 use crate::redis::admin::{Admin, AdminLine, Order, Paused};
 use crate::redis::cluster::facts::ClusterFact;
-use crate::redis::cluster::mutants::{LAST_BRACE, NO_ASK, SERVE_WITHOUT_ASKING, STICKY_ASKING};
+use crate::redis::cluster::mutants::{
+    IGNORE_ASKING, LAST_BRACE, NO_ASK, SERVE_WITHOUT_ASKING, STICKY_ASKING, TRYAGAIN_FOR_ASK,
+};
 use crate::redis::message::Message;
 use crate::redis::roles::Port;
 use crate::redis::server::{Access, Caller, Server};
@@ -15,11 +17,13 @@ use crate::redis::state::cluster::{
 use crate::redis::state::{Command, Refusal, Reply};
 use crate::redis::{Cx, Out, RedisConfig, RedisRole};
 
-const NOT_SERVED: &str = "CLUSTERDOWN Hash slot not served";
+pub(in crate::redis::cluster) const NOT_SERVED: &str = "CLUSTERDOWN Hash slot not served";
 const DOWN: &str = "CLUSTERDOWN The cluster is down";
 const ONLY_READS: &str = "CLUSTERDOWN The cluster is down and only accepts read commands";
-const CROSS_SLOT: &str = "CROSSSLOT Keys in request don't hash to the same slot";
-const TRY_AGAIN: &str = "TRYAGAIN Multiple keys request during rehashing of slot";
+pub(in crate::redis::cluster) const CROSS_SLOT: &str =
+    "CROSSSLOT Keys in request don't hash to the same slot";
+pub(in crate::redis::cluster) const TRY_AGAIN: &str =
+    "TRYAGAIN Multiple keys request during rehashing of slot";
 
 /// A command, and where its reply goes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -205,7 +209,9 @@ impl Member {
             && !self.is_delaying()
             && let Some(request) = self.blocked.pop_front()
         {
+            let waiting = self.blocked.len();
             self.on_request(cx, request, out);
+            assert_eq!(self.blocked.len(), waiting, "only a pause or MIGRATE delays a command");
             self.update_state(cx, out);
         }
     }
@@ -244,7 +250,14 @@ impl Member {
         if self.asking == Some(caller.link.peer) || cx.mutant(SERVE_WITHOUT_ASKING) {
             prefix = Prefix::Asking;
         }
+        if prefix == Prefix::Asking && cx.mutant(IGNORE_ASKING) {
+            prefix = Prefix::None;
+        }
         let refusal = Gate::new(cx, self.conf(), self.is_ok).refusal(&self.server, command, prefix);
+        if matches!(&refusal, Some(Reply::Redirect(it)) if it.is_ask) && cx.mutant(TRYAGAIN_FOR_ASK)
+        {
+            return Some(Reply::Error(Refusal::Cluster(TRY_AGAIN)));
+        }
         refusal.or_else(|| self.server.execute(cx, caller, command, out))
     }
 }

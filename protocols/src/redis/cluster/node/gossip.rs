@@ -9,7 +9,9 @@ use std::ops::Range;
 use sim_engine::NodeId;
 
 use super::{Member, SMALL, count, node_timeout};
-use crate::redis::cluster::mutants::{COUNT_REPLICA_REPORTS, FUTURE_PONGS, NO_PFAIL_IN_GOSSIP};
+use crate::redis::cluster::mutants::{
+    COUNT_REPLICA_REPORTS, FUTURE_PONGS, IGNORE_NEW_ADDRESSES, IGNORE_NEW_NODES, NO_PFAIL_IN_GOSSIP,
+};
 use crate::redis::state::cluster::{Gossip, Identity, NodesConf, Packet};
 use crate::redis::{Cx, Out};
 
@@ -172,6 +174,11 @@ impl Member {
             let moved = gossip.moved.iter().find(|(moved, _)| *moved == node);
             let identity = moved.map(|(_, identity)| *identity).unwrap_or_default();
             if *time == on_wire(ABSENT) || node == self.id {
+                continue;
+            }
+            let omission =
+                if self.conf().knows(node) { IGNORE_NEW_ADDRESSES } else { IGNORE_NEW_NODES };
+            if cx.mutant(omission) {
                 continue;
             }
             if !self.conf().knows(node) {

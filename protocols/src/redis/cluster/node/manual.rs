@@ -4,6 +4,7 @@ use sim_engine::{Duration, Instant, NodeId};
 
 use super::Member;
 use crate::redis::cluster::facts::ClusterFact;
+use crate::redis::cluster::mutants::ENDLESS_PAUSE;
 use crate::redis::message::Message;
 use crate::redis::state::cluster::FailoverMode;
 use crate::redis::{Cx, Out, waits};
@@ -99,6 +100,9 @@ impl Member {
     }
 
     pub(super) fn continue_manual_failover(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        if self.is_paused() && cx.mutant(ENDLESS_PAUSE) {
+            return;
+        }
         let Some(manual) = &mut self.manual else { return };
         if cx.monotonic() > manual.until {
             out.explain_wait(|| Some(waits::for_successor(self.successor()?, TIMEOUT)));

@@ -18,6 +18,7 @@ mod start;
 mod suspicions;
 
 pub(super) use bus::header_of;
+pub(super) use commands::{CROSS_SLOT, NOT_SERVED, TRY_AGAIN};
 pub(super) use health::Health;
 pub(super) use migration::ONLY_MASTERS;
 

@@ -1,12 +1,26 @@
-//! The writes of an administrator, whose replies are facts instead of messages.
+//! What an administrator causes. The replies to its writes are facts instead of messages.
 
 use sim_engine::{Look, Released};
 
 use super::{AcknowledgedWrites, slot};
-use crate::redis::RedisNode;
+use crate::redis::cluster::ClusterFact;
 use crate::redis::server::Server;
+use crate::redis::{Fact, RedisNode};
 
 impl AcknowledgedWrites {
+    /// Notes elections, and the exit by `SHUTDOWN`.
+    pub(super) fn on_facts(&mut self, look: &Look<'_, RedisNode>) {
+        for (_, fact) in look.facts() {
+            if let Fact::Cluster(ClusterFact::ElectionStarted { is_manual, .. }) = fact {
+                slot(&mut self.sessions, look.node).manual_election = is_manual.then_some(look.at);
+            } else if matches!(fact, Fact::Shutdown)
+                && let Some(duties) = &mut slot(&mut self.files, look.node).duties
+            {
+                duties.is_exiting = true;
+            }
+        }
+    }
+
     pub(super) fn on_administrator(&mut self, look: &Look<'_, RedisNode>, server: &Server) {
         let all = server.administered();
         let known =

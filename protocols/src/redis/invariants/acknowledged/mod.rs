@@ -1,18 +1,24 @@
 //! Acknowledged writes, and what becomes of them. Redis does not guarantee that they survive.
 
 mod administrator;
+mod files;
+mod handover;
+mod keys;
 
 use sim_engine::{
-    Delivery, Effect, End, Ending, EventId, Instant, Invariant, Look, Meaning, Moment, NodeId,
-    Reads, Released, Violation,
+    Delivery, Duration, Effect, End, Ending, EventId, Instant, Invariant, Look, Meaning, Moment,
+    NodeId, Reads, Recovery, Released, Violation,
 };
 
+use self::files::{ASSUMED_SYNC, Files};
+use self::handover::{Handover, is_forced};
 use super::histories::{Histories, Version};
 use super::holder::{Cause, Holder};
-use super::losses::{Loss, Write, last_of_keys, violation};
+use super::losses::{Loss, Write, violation};
 use super::moves::{Migrations, Record, Target};
 use super::{server, slot, stepped};
 use crate::kit::to_u64;
+use crate::redis::admin::Admin;
 use crate::redis::config::RedisConfig;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
@@ -26,15 +32,20 @@ use crate::vec_map::VecMap;
 /// at the end, and no master drops it from its keys without a command.
 ///
 /// A loss is a known limit if the master sent the write to its connected replicas, and each server
-/// that had it failed or received a snapshot without it. A `FAILOVER` without `FORCE` is never the
-/// first to lose one. In a cluster, a write moves with its key, and is also lost if a master
-/// deletes the key with its slot, replaces it with an older one, or has kept a copy of a
-/// deleted one.
+/// that had it failed or received a snapshot without it. A failover that waits for the replica is
+/// never the first to lose one, and a restart loses none that the settings promise. In a cluster, a
+/// write moves with its key, and is also lost if a master deletes the key with its slot, replaces
+/// it with an older one, or has kept a copy of a deleted one.
 #[derive(Clone, Debug, Default)]
 pub struct AcknowledgedWrites {
     histories: Histories,
     holders: Vec<Holder>,
     sessions: Vec<Sessions>,
+    files: Vec<Files>,
+    /// The longest time of a sync without faults, once a recovery has shown it.
+    sync: Option<Duration>,
+    /// The servers that were told to take over without waiting for their master.
+    forced: Vec<NodeId>,
     /// The operation of each client.
     operations: Vec<Operation>,
     writes: Vec<Write>,
@@ -58,6 +69,9 @@ struct Sessions {
     loss: Option<Loss>,
     /// The master that it follows since a `FAILOVER` without `FORCE`, until the link is up.
     successor: Option<NodeId>,
+    handover: Option<Handover>,
+    /// The begin of its last election, if a command has caused that.
+    manual_election: Option<Instant>,
 }
 
 #[derive(Clone, Debug)]
@@ -96,6 +110,7 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
         self.migrations.delivered(delivery);
         match delivery.message {
             Message::Rdb(_) => slot(&mut self.holders, to).received = Some(from),
+            Message::MfStart => self.on_handover_request(delivery),
             Message::Command { number, command } if command.is_write() => {
                 let replicas = server(delivery.memory(to)).map_or(&[][..], Server::replicas);
                 let online = replicas.iter().filter(|it| it.state() == ReplicaState::Online);
@@ -108,11 +123,24 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
         }
     }
 
+    fn commanded(&mut self, _: Instant, node: NodeId, command: &Admin) {
+        slot(&mut self.files, node).commanded(command);
+        if is_forced(command) {
+            self.forced.push(node);
+        }
+    }
+
+    fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
+        self.sync = Some(recovery.usual_disk().sync.longest());
+        Ok(())
+    }
+
     fn reads_role(&self, role: &RedisRole) -> bool {
         !matches!(role, RedisRole::Sentinel(_))
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
+        self.on_facts(look);
         if let Some(server) = stepped(look) {
             return self.on_step(look, server);
         }
@@ -123,6 +151,7 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
             let before = holder.version;
             holder.fail();
             self.give_up(look, before, Cause::Failure);
+            self.note_owed(look);
             *slot(&mut self.sessions, look.node) = Sessions::default();
             self.migrations.fail(look.node);
         } else if look.memory(look.node).is_none() {
@@ -132,6 +161,10 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
     }
 
     fn at_end(&mut self, end: &End<'_, RedisNode>) -> Result<(), Violation> {
+        let sync = self.sync.unwrap_or(ASSUMED_SYNC);
+        for write in &mut self.writes {
+            write.unsaved_despite.take_if(|longest| *longest < sync);
+        }
         let is_needed = |write: &&Write| write.is_acknowledged && !write.is_obsolete;
         let mut lost: Vec<&Write> = self.writes.iter().filter(is_needed).collect();
         for holder in &self.holders {
@@ -205,10 +238,16 @@ impl AcknowledgedWrites {
         if let Some(cause) = holder.observe(look, server, &mut self.histories) {
             self.give_up(look, before, cause);
         }
+        if look.moment == Moment::Boot {
+            self.note_unsaved(look, server);
+        }
+        self.note_duties(look, server);
+        self.check_log(look)?;
+        let elected = server.master().and_then(|_| self.complete_handover(look));
         let successor = &mut slot(&mut self.sessions, look.node).successor;
         let awaited = server.master().filter(|link| !link.is_up()).map(MasterLink::node);
-        *successor =
-            awaited.filter(|_| awaited == *successor || server.is_in_coordinated_failover());
+        let is_known = awaited == elected.or(*successor);
+        *successor = awaited.filter(|_| is_known || server.is_in_coordinated_failover());
         self.on_administrator(look, server);
         for released in look.released {
             let version = |holder: &mut Holder| holder.version_after(released.cause);
@@ -275,12 +314,14 @@ impl AcknowledgedWrites {
         self.writes.push(Write {
             version,
             entry,
+            master: look.node,
             client: None,
             event: look.event,
             at: look.at,
             is_acknowledged: false,
             withheld_by: None,
             is_left_behind: false,
+            unsaved_despite: None,
             loss: None,
             given_up_in: None,
             moves: Vec::new(),
@@ -337,51 +378,5 @@ impl AcknowledgedWrites {
             operation.write = Some(index);
         }
         Some(request)
-    }
-
-    /// A master executes a write and sends it to its replicas before it replies.
-    fn check_execution(
-        &mut self,
-        look: &Look<'_, RedisNode>,
-        server: &Server,
-        request: &Request,
-    ) -> Result<(), Violation> {
-        let Some(write) = self.writes.last_mut() else { return Ok(()) };
-        let is_sent = |replica: &NodeId| {
-            look.sent().any(|(_, to, message)| {
-                to == *replica && matches!(message, Message::Stream(entry) if entry.is_write())
-            })
-        };
-        if !request.replicas.iter().all(is_sent) {
-            write.withheld_by = Some(look.node);
-        }
-        if write.is_in(server.keyspace()) {
-            return Ok(());
-        }
-        self.lost = 1;
-        Err(violation(&[write], self.acknowledged + 1, &[], look.node_list()))
-    }
-
-    /// A master whose data has changed without a command must still have the last writes.
-    fn check_keys(&mut self, look: &Look<'_, RedisNode>, server: &Server) -> Result<(), Violation> {
-        let holder = slot(&mut self.holders, look.node);
-        let Some(altered) = holder.altered.take_if(|_| server.master().is_none()) else {
-            return Ok(());
-        };
-        let lineage = self.histories.lineage(holder.version);
-        let own = self.writes.iter().filter(|write| write.is_held(&lineage));
-        let discarded = Some(Loss { server: look.node, cause: Cause::Other });
-        let lost: Vec<Write> = last_of_keys(own)
-            .filter(|write| write.is_acknowledged && !write.is_in(server.keyspace()))
-            .map(|write| Write { loss: discarded, ..write.clone() })
-            .collect();
-        let lost: Vec<&Write> = lost.iter().rev().collect();
-        if lost.is_empty() {
-            return Ok(());
-        }
-        self.lost = u64::try_from(lost.len()).unwrap_or(u64::MAX);
-        let Violation { why, witness, .. } =
-            violation(&lost, self.acknowledged, &[], look.node_list());
-        Err(Violation::new(why, witness.into_iter().chain([altered])))
     }
 }

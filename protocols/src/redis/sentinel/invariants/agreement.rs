@@ -7,7 +7,7 @@ use sim_engine::{
 
 use super::forgotten::{FORGOTTEN, Forgotten};
 use super::overlap::{Failovers, View};
-use super::reverted::{REVERTED, Reverted};
+use super::reverted::Reverted;
 use crate::kit::{RecoveryWatch, connection_fault, node_fault};
 use crate::redis::MasterLink;
 use crate::redis::RedisNode;
@@ -103,8 +103,8 @@ impl SentinelsAgree {
                     Violation::new(format!("{why}; the master is {}", name(master)), []);
                 // Sentinels reconfigure no server while their master reports the role of a replica
                 // (`sentinelMasterLooksSane`).
-                if self.reverted.contains(master) {
-                    return Err(violation.exempt_if(true, REVERTED));
+                if let Some(limit) = self.reverted.limit_of(master) {
+                    return Err(violation.exempt_if(true, limit));
                 }
                 if !self.forgotten.by_all(node, recovery) {
                     return Err(violation);
@@ -133,6 +133,7 @@ impl Invariant<RedisNode> for SentinelsAgree {
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         self.failovers.note(delivery);
         self.reverted.delivered(delivery);
+        self.forgotten.note(delivery);
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
@@ -209,7 +210,7 @@ pub(in crate::redis::sentinel) fn recovery_time(
 }
 
 /// Why the nodes may not agree, if so.
-fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
+pub(super) fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     let time = recovery.window.length();
     let need = time_needed(&Extremes::after(recovery).longest);
     if time < need {

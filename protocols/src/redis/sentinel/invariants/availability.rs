@@ -1,12 +1,14 @@
 //! Why a failed master was not replaced.
 
 use sim_engine::{
-    Delivery, Duration, End, Invariant, Look, Meaning, NodeId, Reads, Recovery, Violation,
+    Delivery, Duration, End, Instant, Invariant, Look, Meaning, NodeId, Reads, Recovery, Violation,
 };
 
+use super::ending::SLACK;
 use super::overlap::{Failovers, OVERLAP, View};
-use super::reverted::{REVERTED, Reverted};
+use super::reverted::Reverted;
 use super::sentinel;
+use super::silence::{PING_DELAY, Pongs};
 use crate::kit::quorum::majority;
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
@@ -41,9 +43,42 @@ pub struct FailedMasterReplaced {
     lacks_replica: bool,
     failovers: Failovers,
     reverted: Reverted,
+    pongs: Pongs,
+    /// When each leader last saw a promotion.
+    promotions: VecMap<NodeId, Instant>,
     /// The nodes that the last recovery has left out.
     left_out: Vec<NodeId>,
     exercised: u64,
+}
+
+impl FailedMasterReplaced {
+    /// Returns `true` if the master has been silent, down or loading for longer than a failover
+    /// takes.
+    fn is_waiting(&self, end: &End<'_, RedisNode>, sentinel: &Sentinel) -> bool {
+        let down_after = settings(end, sentinel).sentinel.down_after;
+        let master = sentinel.master();
+        let silent = end.at.since(self.pongs.silent_since(sentinel.id, master.node));
+        let is_silent = silent > down_after + PING_DELAY + PATIENCE;
+        let now = end.machine(sentinel.id).time_of_day;
+        let is_old = |since: Instant| now.since(since) > PATIENCE;
+        let loading = master.loading_since.map(|since| since + down_after);
+        // In TILT a silent master does not become SDOWN.
+        let is_ignored = sentinel.tilt_since.is_some_and(is_old)
+            && master.link.silent_for(now) > down_after + PATIENCE;
+        let is_down = master.down_since.or(loading).is_some_and(is_old);
+        let is_replaced = sentinel.failover().phase >= Phase::ReconfSlaves;
+        !is_replaced && (is_silent || is_ignored || is_down)
+    }
+
+    /// Returns `true` if the promoted replica fell silent before the timeout of the failover, or if
+    /// a fault has delayed the leader.
+    fn could_not_finish(&self, end: &End<'_, RedisNode>, leader: &Sentinel) -> bool {
+        let timeout = settings(end, leader).sentinel.failover_timeout;
+        let last_reply = self.pongs.last(leader.id, leader.current_master());
+        self.promotions.get(&leader.id).is_some_and(|promoted| {
+            last_reply <= *promoted + timeout + SLACK || end.machine(leader.id).had_fault(*promoted)
+        })
+    }
 }
 
 impl Invariant<RedisNode> for FailedMasterReplaced {
@@ -62,12 +97,14 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         self.failovers.note(delivery);
         self.reverted.delivered(delivery);
+        self.pongs.note(delivery);
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         self.reverted.look(look);
         for (_, fact) in look.facts() {
             self.failovers.record(look, fact);
+            self.pongs.record(look, fact);
             match fact {
                 Fact::Sentinel(SentinelEvent::SubjectivelyDown { of, .. }) => {
                     self.exercised += u64::from(of.kind == SubjectKind::Master);
@@ -76,7 +113,10 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
                     self.exclusions.insert(look.node, why.clone());
                     self.lacks_replica = true;
                 }
-                Fact::Sentinel(SentinelEvent::PromotedSlave { .. }) => self.lacks_replica = false,
+                Fact::Sentinel(SentinelEvent::PromotedSlave { .. }) => {
+                    self.lacks_replica = false;
+                    self.promotions.insert(look.node, look.at);
+                }
                 Fact::Sentinel(SentinelEvent::TryFailover { .. }) => {
                     self.exclusions.remove(&look.node);
                 }
@@ -96,13 +136,13 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         let running = || {
             sentinels(end.node_list()).filter_map(|node| Some((node, sentinel(end.memory(node))?)))
         };
-        let config = |it: &Sentinel| it.own_config.as_deref().copied().unwrap_or(*end.config());
+        let config = |it: &Sentinel| settings(end, it);
         let latest = running().map(|(_, it)| it.config_epoch()).max();
         let current = || running().filter(|(_, it)| Some(it.config_epoch()) == latest);
         // A master that runs has failed only if no Sentinel gets its replies.
-        let is_unanimous = current().all(|(_, it)| is_waiting(it, &config(it)));
+        let is_unanimous = current().all(|(_, it)| self.is_waiting(end, it));
         let has_failed = |it: &Sentinel| is_unanimous || end.memory(it.master().node).is_none();
-        let waiting = current().filter(|(_, it)| is_waiting(it, &config(it)) && has_failed(it));
+        let waiting = current().filter(|(_, it)| self.is_waiting(end, it) && has_failed(it));
         let progress = |it: &Sentinel| {
             (it.tilt_since.is_none(), it.failover().phase, it.is_odown(), agreeing(it))
         };
@@ -132,8 +172,8 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
             overlap.map(|epoch| format!("failovers overlapped: epoch {epoch} has two masters"));
         let why = format!("no failover of {master}: {}{tilt}", overlap.as_ref().unwrap_or(&why));
         let violation = Violation::new(why, []);
-        if is_running && self.reverted.contains(sentinel.master().node) {
-            return Err(violation.exempt_if(true, REVERTED));
+        if is_running && let Some(limit) = self.reverted.limit_of(sentinel.master().node) {
+            return Err(violation.exempt_if(true, limit));
         }
         let address = end.node_list().address(sentinel.master().node);
         if sentinel.master().link.address != address && exclusions.is_some() {
@@ -146,6 +186,7 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         let is_stuck = |other: &Sentinel| {
             other.failover().phase >= Phase::ReconfSlaves
                 && other.current_master() == sentinel.master().node
+                && self.could_not_finish(end, other)
         };
         let stuck = running().filter(|(_, other)| is_stuck(other)).count();
         let able = running().count() - stuck;
@@ -164,16 +205,8 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
     }
 }
 
-/// Returns `true` if the master has been down or loading for longer than a failover takes.
-fn is_waiting(sentinel: &Sentinel, config: &RedisConfig) -> bool {
-    let loading = sentinel.master().loading_since.map(|since| since + config.sentinel.down_after);
-    let since = sentinel.master().down_since.or(loading);
-    let now = sentinel.last_tick();
-    // In TILT a silent master does not become SDOWN.
-    let is_ignored = sentinel.tilt_since.is_some_and(|since| now.since(since) > PATIENCE)
-        && sentinel.master().link.silent_for(now) > config.sentinel.down_after + PATIENCE;
-    let is_replaced = sentinel.failover().phase >= Phase::ReconfSlaves;
-    !is_replaced && (is_ignored || since.is_some_and(|since| now.since(since) > PATIENCE))
+fn settings(end: &End<'_, RedisNode>, sentinel: &Sentinel) -> RedisConfig {
+    sentinel.own_config.as_deref().copied().unwrap_or(*end.config())
 }
 
 /// The number of Sentinels that consider the master down.
@@ -201,6 +234,8 @@ fn obstacle(sentinel: &Sentinel, config: &RedisConfig, exclusions: Option<&Strin
         "a Sentinel decides nothing for 30 s after a pause or a jump of its clock".to_owned()
     } else if phase > Phase::SelectSlave {
         "a Sentinel is elected, but no replica has reported role:master to it yet".to_owned()
+    } else if !sentinel.master().is_down() && sentinel.master().loading_since.is_none() {
+        "it is silent, but not SDOWN".to_owned()
     } else if !sentinel.master().is_down() {
         "it replies LOADING, which counts as a valid reply".to_owned()
     } else if !sentinel.is_odown() {

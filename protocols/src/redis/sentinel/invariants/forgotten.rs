@@ -2,13 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Look, NodeId, Recovery};
+use sim_engine::{Delivery, Look, NodeId, Recovery};
 
 use super::sentinel;
 use crate::redis::RedisNode;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
+use crate::redis::message::Message;
 use crate::redis::roles::{sentinels, servers};
+use crate::redis::state::Reply;
 use crate::vec_map::VecMap;
 
 pub(super) const FORGOTTEN: &str = "after SENTINEL RESET, only the replicas of the master are \
@@ -29,6 +31,17 @@ impl Forgotten {
                 self.0.entry(look.node).or_default().remove(&of.node);
             }
             _ => {}
+        }
+    }
+
+    /// A server that the master has listed is known again, whatever the Sentinel does with it.
+    pub(super) fn note(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        if let Message::Reply { reply: Reply::Info(info), .. } = delivery.message
+            && let Some(dropped) = self.0.get_mut(&delivery.to)
+            && let Some(receiver) = sentinel(delivery.memory(delivery.to))
+            && receiver.master.node == delivery.from
+        {
+            dropped.retain(|server| info.replicas.iter().all(|listed| listed.node != *server));
         }
     }
 

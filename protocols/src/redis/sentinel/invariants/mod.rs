@@ -4,6 +4,7 @@ mod agreement;
 mod availability;
 mod configuration;
 mod election;
+mod ending;
 mod failover;
 mod forgotten;
 mod odown;
@@ -13,6 +14,8 @@ mod replies;
 mod reverted;
 mod selection;
 mod self_reported;
+mod served;
+mod silence;
 mod unsaved;
 
 pub use agreement::SentinelsAgree;
@@ -25,14 +28,19 @@ pub use opinions::TiltDecidesNothing;
 #[expect(deprecated, reason = "a released name")]
 pub use self_reported::{OdownNeedsQuorum, ReplicaSelection};
 
-use sim_engine::{EventId, Invariant, InvariantInfo, InvariantKind, Look};
+use sim_engine::{
+    Duration, EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look, Reads,
+};
 
 use super::Sentinel;
-use crate::kit::{FactInvariant, each_fact};
+use crate::kit::{
+    FactInvariant, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered,
+    each_fact,
+};
 use crate::redis::{Instance, RedisNode, invariants};
 
 /// The invariants of Sentinel.
-const OWN: [InvariantInfo; 13] = [
+const OWN: [InvariantInfo; 17] = [
     OneLeaderPerEpoch::INFO,
     OneVotePerEpoch::INFO,
     LeaderHasMajority::INFO,
@@ -64,6 +72,10 @@ const OWN: [InvariantInfo; 13] = [
                     longer than a failover takes; Redis does not guarantee it",
         short: "a failed master is replaced",
     },
+    silence::SILENCE_IS_NOTICED,
+    ending::FAILOVERS_END,
+    REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
 ];
 
 const COUNT: usize = OWN.len() + invariants::INFO.len();
@@ -97,8 +109,38 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
         Box::new(TiltDecidesNothing::default()),
         Box::new(SentinelsAgree::default()),
         Box::new(FailedMasterReplaced::default()),
+        Box::new(silence::SilenceIsNoticed::default()),
+        Box::new(ending::FailoversEnd::default()),
+        Box::new(served::Served::<RequestsAnswered<RedisNode>>::default()),
+        Box::new(served::Served::<OperationsSucceed<RedisNode>>::default()),
     ]);
     all
+}
+
+/// The time between two checks of the time limits of a Sentinel.
+const SAMPLE_PERIOD: Duration = Duration::secs(1);
+
+/// When the time limits of each Sentinel are checked next.
+#[derive(Debug, Default)]
+struct Samples(Vec<Instant>);
+
+impl Samples {
+    /// Returns `true` if the time limits are to be checked in this step. The memory of its Sentinel
+    /// is then not ahead of the facts, which can wait for the disk.
+    fn is_due(&mut self, look: &Look<'_, RedisNode>) -> bool {
+        let next = invariants::slot(&mut self.0, look.node);
+        if look.at < *next
+            || look.has(Reads::WRITES)
+            || look.released.iter().all(|effect| effect.cause != look.event)
+        {
+            return false;
+        }
+        *next = look.at + SAMPLE_PERIOD;
+        // A clock that has gone back leaves times in the future, long after its fault.
+        let has_true_times = !look.machine(look.node).had_clock_fault(Instant::default());
+        // `tilt-decides-nothing` checks that TILT has a cause, and ends.
+        has_true_times && stepped(look).is_some_and(|own| own.tilt_since.is_none())
+    }
 }
 
 /// Returns the Sentinel at a node; `None` for other nodes, and while it is down.

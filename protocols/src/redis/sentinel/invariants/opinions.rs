@@ -18,9 +18,45 @@ const TILT_PERIOD: Duration = Duration::secs(30);
 /// A Sentinel whose clock jumped, or that was paused, does not trust its measurements.
 #[derive(Clone, Debug, Default)]
 pub struct TiltDecidesNothing {
-    /// The last tick of each Sentinel, and the end of the time without decisions.
-    clocks: Vec<Option<(Instant, Instant)>>,
+    clocks: Vec<Clock>,
     exercised: u64,
+}
+
+/// What the clock of a Sentinel has shown at its last tick, by the record of the engine.
+#[derive(Clone, Copy, Debug, Default)]
+struct Clock {
+    tick: Instant,
+    /// The end of the time without decisions.
+    until: Instant,
+    /// The Sentinel's own time of that tick. It only tells which steps are ticks.
+    mark: Instant,
+}
+
+impl Clock {
+    /// Notes a step. Returns `true` if it is a tick.
+    fn advance(&mut self, look: &Look<'_, RedisNode>, mark: Instant) -> bool {
+        let is_start = look.moment != Moment::Step;
+        if !is_start && mark == self.mark {
+            return false;
+        }
+        let now = look.machine(look.node).time_of_day;
+        if is_start {
+            self.until = Instant::default();
+        } else if now < self.tick || now.since(self.tick) > TILT_TRIGGER {
+            self.until = now + TILT_PERIOD;
+        }
+        self.tick = now;
+        self.mark = mark;
+        !is_start
+    }
+}
+
+/// Returns `true` if an instance becomes SDOWN in this step, which happens only in a tick.
+fn forms_opinion(look: &Look<'_, RedisNode>) -> bool {
+    look.facts().any(|(event, fact)| {
+        matches!(fact, Fact::Sentinel(SentinelEvent::SubjectivelyDown { .. }))
+            && !has_waited(look, event)
+    })
 }
 
 impl Invariant<RedisNode> for TiltDecidesNothing {
@@ -35,14 +71,22 @@ impl Invariant<RedisNode> for TiltDecidesNothing {
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         let Some(sentinel) = stepped(look) else { return Ok(()) };
         let clock = slot(&mut self.clocks, look.node);
-        let now = sentinel.last_tick();
-        let (last, mut until) =
-            clock.filter(|_| look.moment == Moment::Step).unwrap_or((now, Instant::default()));
-        if now < last || now.since(last) > TILT_TRIGGER {
-            until = now + TILT_PERIOD;
+        let is_tick = clock.advance(look, sentinel.last_tick());
+        let is_due = clock.tick < clock.until;
+        let name = || look.node_list().name(look.node);
+        if is_tick && is_due != sentinel.tilt_since.is_some() {
+            let why = if is_due {
+                format!("{} is not in TILT although its clock has just jumped", name())
+            } else {
+                format!("{} is in TILT although its clock has not jumped for 30 s", name())
+            };
+            return Err(Violation::new(why, [look.event]));
         }
-        *clock = Some((now, until));
-        if now >= until {
+        if forms_opinion(look) && look.machine(look.node).time_of_day != clock.tick {
+            let why = format!("{} decides without a check of its clock", name());
+            return Err(Violation::new(why, [look.event]));
+        }
+        if !is_due {
             return Ok(());
         }
         self.exercised += 1;
@@ -52,7 +96,7 @@ impl Invariant<RedisNode> for TiltDecidesNothing {
         let Some((event, _)) = facts.chain(answers).find(is_new) else {
             return Ok(());
         };
-        let name = look.node_list().name(look.node);
+        let name = name();
         Err(Violation::new(format!("{name} decides although its clock has just jumped"), [event]))
     }
 

@@ -45,18 +45,27 @@ pub(super) struct Report {
     pub(super) link_down_for: Duration,
 }
 
+/// Returns `true` for a valid reply to a ping.
+pub(super) const fn is_pong(message: &Message) -> bool {
+    matches!(
+        message,
+        Message::Reply {
+            number: number::PING,
+            reply: Reply::Pong | Reply::Error(Refusal::Loading | Refusal::MasterDown),
+        }
+    )
+}
+
 impl Replies {
     pub(super) fn note(&mut self, delivery: &Delivery<'_, RedisNode>) {
-        let Message::Reply { number, reply } = delivery.message else { return };
+        let Message::Reply { reply, .. } = delivery.message else { return };
         let stamp = || Stamp {
             event: delivery.event,
             at: delivery.at,
             local: delivery.machine(delivery.to).time_of_day,
         };
         match reply {
-            Reply::Pong | Reply::Error(Refusal::Loading | Refusal::MasterDown)
-                if *number == number::PING =>
-            {
+            _ if is_pong(delivery.message) => {
                 self.of(delivery.to, delivery.from).pong = Some(stamp());
             }
             Reply::Info(info) => {

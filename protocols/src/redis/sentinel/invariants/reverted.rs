@@ -1,8 +1,8 @@
 //! The promoted servers that a restart has made replicas again.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
-use sim_engine::{Delivery, Look, Moment, NodeId, Reads};
+use sim_engine::{Delivery, Instant, Look, Moment, NodeId, Reads};
 
 use crate::redis::RedisNode;
 use crate::redis::facts::Fact;
@@ -10,18 +10,42 @@ use crate::redis::invariants::server;
 use crate::redis::message::Message;
 use crate::redis::state::Command;
 
-pub(super) const REVERTED: &str = "a promoted server restarts as a replica if its CONFIG REWRITE \
-                                   has failed (Redis, sentinel.c, sentinelSendSlaveOf)";
+const REVERTED: &str = "a promoted server restarts as a replica if its CONFIG REWRITE has failed \
+                        (Redis, sentinel.c, sentinelSendSlaveOf)";
+const LOST: &str = "a promoted server restarts as a replica if its disk has lost the rewritten \
+                    configuration (Redis, sentinel.c, sentinelSendSlaveOf)";
 
 /// A Sentinel ignores the reply to `CONFIG REWRITE`, and never repeats a promotion. It considers a
 /// master that reports the role of a replica down only 20 s later than a silent one. The replicas
 /// can have been without a master for too long by then (`sentinelSelectSlave`).
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reverted {
-    /// The servers whose last change of role was a promotion with `CONFIG REWRITE`.
-    promoted: BTreeSet<NodeId>,
-    /// Those of them that have started as replicas since.
-    restarted: BTreeSet<NodeId>,
+    /// The servers whose last change of role was a promotion by a Sentinel.
+    promoted: BTreeMap<NodeId, Promotion>,
+    /// Those of them that a fault of the disk has let start as replicas since, and the limit.
+    restarted: BTreeMap<NodeId, &'static str>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Promotion {
+    at: Instant,
+    /// The wipes of the disk before it.
+    wipes: u32,
+}
+
+impl Promotion {
+    /// The known limit by which the server of this step can start without the promotion.
+    fn limit(self, look: &Look<'_, RedisNode>) -> Option<&'static str> {
+        let machine = look.machine(look.node);
+        let is_wiped = look.node_list().wipes(look.node) > self.wipes;
+        let has_ignored_sync =
+            machine.had_disk_fault(self.at) && look.node_list().has_lost_synced_writes(look.node);
+        if machine.had_disk_error(self.at) {
+            Some(REVERTED)
+        } else {
+            (is_wiped || has_ignored_sync).then_some(LOST)
+        }
+    }
 }
 
 impl Reverted {
@@ -31,10 +55,11 @@ impl Reverted {
         let Message::Command { command: Command::Transaction(parts), .. } = delivery.message else {
             return;
         };
-        if let [Command::ReplicaOf(master), Command::ConfigRewrite, ..] = &parts[..] {
+        if let [Command::ReplicaOf(master), ..] = &parts[..] {
             self.forget(delivery.to);
             if master.is_none() {
-                self.promoted.insert(delivery.to);
+                let wipes = delivery.node_list().wipes(delivery.to);
+                self.promoted.insert(delivery.to, Promotion { at: delivery.at, wipes });
             }
         }
     }
@@ -42,8 +67,11 @@ impl Reverted {
     pub(super) fn look(&mut self, look: &Look<'_, RedisNode>) {
         let is_replica =
             || server(look.memory(look.node)).is_some_and(|own| own.master().is_some());
-        if look.moment == Moment::Boot && self.promoted.contains(&look.node) && is_replica() {
-            self.restarted.insert(look.node);
+        if look.moment == Moment::Boot
+            && let Some(limit) = self.promoted.get(&look.node).and_then(|it| it.limit(look))
+            && is_replica()
+        {
+            self.restarted.insert(look.node, limit);
         }
         for (_, fact) in look.facts() {
             match fact {
@@ -54,8 +82,9 @@ impl Reverted {
         }
     }
 
-    pub(super) fn contains(&self, server: NodeId) -> bool {
-        self.restarted.contains(&server)
+    /// The known limit by which a promoted server is a replica again.
+    pub(super) fn limit_of(&self, server: NodeId) -> Option<&'static str> {
+        self.restarted.get(&server).copied()
     }
 
     fn forget(&mut self, server: NodeId) {

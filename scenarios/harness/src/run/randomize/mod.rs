@@ -12,6 +12,7 @@
 
 mod faults;
 mod incidents;
+mod late;
 mod reactions;
 mod recovery;
 mod steps;
@@ -172,6 +173,7 @@ impl<'s> Draw<'s> {
         if !self.is_calm() {
             self.aimed_faults(&servers);
             self.reactions(&servers);
+            self.late_messages(&servers);
             self.incident(&servers);
             self.drifting_clocks(&servers);
             self.lasting_failure(&servers);

@@ -20,6 +20,9 @@ const DURATIONS_MAX: u64 = 10;
 /// The time between the end of the recovery and that of the run.
 const AFTERWARDS: Duration = Duration::millis(100);
 
+/// The share of the recovery in which clients begin operations.
+const BUSY_PERCENT: u64 = 95;
+
 /// The message delay after the faults if even that of the file is too long for the settings.
 const FAST: Delay = Delay::Uniform { min: Duration::micros(200), max: Duration::millis(1) };
 
@@ -89,12 +92,13 @@ impl Draw<'_> {
         // If the protocol does not know its time, half of the seeds get more.
         let is_guess = need == Duration::ZERO && self.is(50);
         let need = if is_guess { rest.times(3) } else { need.min(duration.times(DURATIONS_MAX)) };
-        if self.chaos.within.is_none_or(|own| own < need) {
-            let within = need.max(rest);
-            self.change("chaos.within", json!(within));
-            self.stretch_run(until + within + AFTERWARDS);
-            self.stretch_workloads(drawn, rest, within);
+        if let Some(own) = self.chaos.within.filter(|own| *own >= need) {
+            return self.stretch_workloads(drawn, own);
         }
+        let within = need.max(rest);
+        self.change("chaos.within", json!(within));
+        self.stretch_run(until + within + AFTERWARDS);
+        self.stretch_workloads(drawn, within);
     }
 
     /// The limit of events is meant for the duration of the file, so it grows with the run.
@@ -106,9 +110,9 @@ impl Draw<'_> {
         self.change("events_max", json!(events_max));
     }
 
-    /// Keeps clients busy for the same share of a longer recovery. Otherwise one that is stuck
-    /// would run out of operations before it has waited too long.
-    fn stretch_workloads(&mut self, drawn: &Scenario, rest: Duration, within: Duration) {
+    /// Keeps the clients of the recovery busy until shortly before its end. Only then must their
+    /// operations succeed, and one that is stuck has waited too long.
+    fn stretch_workloads(&mut self, drawn: &Scenario, within: Duration) {
         let file = &self.scenario.file;
         let recovery = self.times.until;
         // The final reads have a time of their own.
@@ -117,8 +121,7 @@ impl Draw<'_> {
         }
         for (index, workload) in drawn.file.workload.iter().enumerate() {
             let Some(until) = workload.until.filter(|until| *until > recovery) else { continue };
-            let percent = (until.as_nanos() - recovery.as_nanos()) * 100 / rest.as_nanos();
-            let busy = Duration::millis(within.as_millis() * percent.min(100) / 100);
+            let busy = Duration::millis(within.as_millis() * BUSY_PERCENT / 100);
             self.change(format!("workload.{index}.until"), json!(until.max(recovery + busy)));
         }
     }

@@ -46,7 +46,7 @@ impl<'h> Attempt<'h> {
         let service = match record.ended.as_ref().map(|ended| &ended.ending) {
             Some(Ending::Ok(_)) => served,
             Some(Ending::Failed(why)) if refusals.contains(why) => served,
-            Some(Ending::Failed(_)) if refusals.is_empty() && has_condition(operation) => unclear?,
+            Some(Ending::Failed(_)) if refusals.is_empty() && operation.has_condition() => unclear?,
             Some(Ending::Failed(why)) => {
                 error = Some(*why);
                 Service::Denied
@@ -68,33 +68,8 @@ impl<'h> Attempt<'h> {
 
 /// The keys that an operation needs. All operations with unknown keys share `None`.
 pub(super) fn keys(operation: &Operation) -> impl Iterator<Item = Option<Key>> + use<> {
-    let (first, second) = match *operation {
-        Operation::Read { key }
-        | Operation::Write { key, .. }
-        | Operation::Cas { key, .. }
-        | Operation::Append { key, .. }
-        | Operation::Increment { key }
-        | Operation::Acquire { lock: key }
-        | Operation::Release { lock: key } => (Some(key), None),
-        Operation::Transfer { from, to, .. } => (Some(from), Some(to)),
-        Operation::Custom(_) => (operation.deleted_key(), None),
-    };
-    std::iter::once(first).chain(second.map(Some))
-}
-
-/// True if an operation can fail in a system that is available.
-fn has_condition(operation: &Operation) -> bool {
-    match operation {
-        Operation::Read { .. }
-        | Operation::Write { .. }
-        | Operation::Append { .. }
-        | Operation::Increment { .. } => false,
-        Operation::Cas { .. }
-        | Operation::Acquire { .. }
-        | Operation::Release { .. }
-        | Operation::Transfer { .. } => true,
-        Operation::Custom(_) => operation.deleted_key().is_none(),
-    }
+    let mut known = operation.keys();
+    std::iter::once(known.next()).chain(known.map(Some))
 }
 
 /// The time at which its client crashed during an operation.

@@ -1,0 +1,65 @@
+//! Marks the violations that a known limit of three-phase commit explains.
+
+use sim_engine::{Delivery, Invariant, Look, Meaning, Reads, Violation};
+
+use super::decisions::stated;
+use super::outputs;
+use super::suspicions::Suspicions;
+use crate::atomic_commit::CommitNode;
+use crate::atomic_commit::config::Config;
+
+/// An invariant about the decisions on single transactions, with their known limits.
+#[derive(Debug)]
+pub(super) struct WithLimits {
+    invariant: Box<dyn Invariant<CommitNode>>,
+    suspicions: Suspicions,
+}
+
+impl WithLimits {
+    pub(super) fn boxed(
+        invariant: Box<dyn Invariant<CommitNode>>,
+    ) -> Box<dyn Invariant<CommitNode>> {
+        Box::new(Self { invariant, suspicions: Suspicions::default() })
+    }
+}
+
+impl Invariant<CommitNode> for WithLimits {
+    fn name(&self) -> &'static str {
+        self.invariant.name()
+    }
+
+    fn reads(&self, config: &Config) -> Reads {
+        self.invariant.reads(config).and(Suspicions::reads(config))
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, CommitNode>) {
+        self.suspicions.note_delivery(delivery);
+    }
+
+    fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
+        self.suspicions.note_step(look);
+        self.invariant.look(look).map_err(|violation| {
+            let last = outputs(look).find(|(event, _)| violation.witness.last() == Some(event));
+            let txn = last.and_then(|(_, output)| stated(&output)).map(|(txn, _)| txn);
+            let exemption = txn.and_then(|txn| self.suspicions.limit(txn, look.config()));
+            Violation { exemption, ..violation }
+        })
+    }
+
+    fn duplicate(&self) -> Option<Box<dyn Invariant<CommitNode>>> {
+        let invariant = self.invariant.duplicate()?;
+        Some(Box::new(Self { invariant, suspicions: self.suspicions.clone() }))
+    }
+
+    fn exercised(&self) -> u64 {
+        self.invariant.exercised()
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.invariant.meanings()
+    }
+}

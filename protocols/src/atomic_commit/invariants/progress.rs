@@ -1,0 +1,104 @@
+//! When transactions must commit after a recovery.
+
+use sim_engine::{Duration, NodeId, Operation, OperationRecord, Phase};
+
+use super::participant;
+use crate::atomic_commit::config::Phases;
+use crate::atomic_commit::{CommitNode, Server};
+use crate::kit::{RecoveringService, impairment, round_trip, servers, too_slow};
+
+type Recovery<'a> = sim_engine::Recovery<'a, CommitNode>;
+
+/// The longest time from the request of a client until all participants have the decision.
+fn transaction_time(recovery: &Recovery<'_>) -> Duration {
+    let rounds = match recovery.config().phases {
+        Phases::Two => 2,
+        Phases::Three => 3,
+    };
+    round_trip(recovery).times(rounds)
+}
+
+/// The timeouts that can abort a transaction without any fault.
+fn short_timeout(recovery: &Recovery<'_>) -> Option<String> {
+    let config = recovery.config();
+    let vote = round_trip(recovery);
+    let doubt = match config.phases {
+        // An inquiry aborts a transaction only at a participant that has not voted.
+        Phases::Two if config.cooperative || config.last_agent => {
+            too_slow("a vote", vote, config.doubt_timeout())
+        }
+        Phases::Two => None,
+        Phases::Three => too_slow("a phase", vote.times(2), config.doubt_timeout()),
+    };
+    too_slow("a vote", vote, config.vote_timeout)
+        .or(doubt)
+        .or_else(|| too_slow("a transaction", transaction_time(recovery), config.client_give_up))
+}
+
+/// A participant whose locks are those of a transaction from the time of the faults. `termination`
+/// judges whether it may still be in doubt.
+fn old_doubt(recovery: &Recovery<'_>) -> Option<String> {
+    if recovery.phase != Phase::Ends {
+        return None;
+    }
+    let operations = &recovery.history.operations;
+    let earlier = operations.partition_point(|record| record.invoked_at < recovery.window.since);
+    servers(recovery.node_list()).find_map(|id| {
+        let doubts = &participant(recovery.memory(id))?.log.doubts;
+        let is_old = |number: u32| usize::try_from(number).is_ok_and(|number| number < earlier);
+        let (txn, _) = doubts.iter().find(|(txn, _)| is_old(txn.0))?;
+        Some(format!("{} is still in doubt about {txn}", recovery.node_list().name(id)))
+    })
+}
+
+/// Returns `true` if another transaction can have held the lock of one of its keys.
+fn has_rival(recovery: &Recovery<'_>, record: &OperationRecord) -> bool {
+    let end = |it: &OperationRecord| it.ended.as_ref().map_or(recovery.at, |ended| ended.at);
+    // Participants release their locks after the client has its reply.
+    let release = round_trip(recovery);
+    let shares_key = |other: &OperationRecord| {
+        other.operation.keys().any(|key| record.operation.keys().any(|own| own == key))
+    };
+    recovery.history.operations.iter().any(|other| {
+        let overlaps = other.invoked_at <= end(record) && record.invoked_at <= end(other) + release;
+        overlaps && other.invoked != record.invoked && shares_key(other)
+    })
+}
+
+/// Returns `true` if the account can have had less than the amount at the time of a transfer.
+fn can_lack_funds(recovery: &Recovery<'_>, record: &OperationRecord) -> bool {
+    let Operation::Transfer { from, amount, .. } = record.operation else { return false };
+    let stores = servers(recovery.node_list()).map(|id| &recovery.durable(id).store);
+    let balance = stores.filter_map(|store| store.get(&from).copied()).min().unwrap_or(0);
+    let later =
+        recovery.history.operations.iter().filter(|other| {
+            other.ended.as_ref().is_none_or(|ended| ended.at >= recovery.window.since)
+        });
+    let mut least = balance;
+    for other in later {
+        match other.operation {
+            Operation::Transfer { to, amount, .. } if to == from => least -= amount,
+            Operation::Increment { key } if key == from => least -= 1,
+            Operation::Write { key, .. } | Operation::Cas { key, .. } if key == from => {
+                return true;
+            }
+            _ => {}
+        }
+    }
+    least < amount
+}
+
+impl RecoveringService for Server {
+    fn suspension(recovery: &Recovery<'_>) -> Option<String> {
+        let all: Vec<NodeId> = servers(recovery.node_list()).collect();
+        impairment(recovery, &all)
+            .or_else(|| short_timeout(recovery))
+            .or_else(|| old_doubt(recovery))
+    }
+
+    fn may_fail(recovery: &Recovery<'_>, record: &OperationRecord, _: &str) -> bool {
+        matches!(record.operation, Operation::Cas { .. })
+            || has_rival(recovery, record)
+            || can_lack_funds(recovery, record)
+    }
+}

@@ -1,0 +1,168 @@
+//! The conditions under which a cluster serves its clients after a recovery.
+
+use sim_engine::{Duration, Instant, Invariant, NodeId, Phase, Reads, Recovery, Violation};
+
+use super::recovery::{Times, instability, views};
+use super::strangers::{Strangers, joins, subcommand};
+use super::{Step, member};
+use crate::kit::{RecoveryWatch, impairment, reply_limit, too_slow};
+use crate::redis::admin::Admin;
+use crate::redis::cluster::layout::settings;
+use crate::redis::cluster::node::{Member, NOT_SERVED, count};
+use crate::redis::config::AppendFsync;
+use crate::redis::invariants::snapshot_time;
+use crate::redis::roles::{RedisRole, servers};
+use crate::redis::state::Refusal;
+use crate::redis::state::cluster::{ClusterCommand, Migration, SLOTS, Slots};
+use crate::redis::{RedisConfig, RedisNode};
+
+/// An invariant of the kit, with the suspensions of a cluster. These depend on commands, which
+/// `Recovers` does not see.
+#[derive(Debug, Default)]
+pub(super) struct InCluster<I> {
+    inner: I,
+    watch: RecoveryWatch,
+    strangers: Strangers,
+    /// Whether an administrator has sent `CLUSTER DELSLOTS`.
+    has_deleted_slots: bool,
+}
+
+impl<I: Invariant<RedisNode>> Invariant<RedisNode> for InCluster<I> {
+    fn name(&self) -> &'static str {
+        self.inner.name()
+    }
+
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::INCARNATIONS
+    }
+
+    fn commanded(&mut self, at: Instant, node: NodeId, command: &Admin) {
+        self.strangers.commanded(at, node, command);
+        self.has_deleted_slots |= matches!(subcommand(command), Some(ClusterCommand::DelSlots(_)));
+    }
+
+    fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+        self.strangers.look(look);
+        Ok(())
+    }
+
+    fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
+        let may_have_gaps = self.has_deleted_slots || begins_with_gaps(recovery);
+        self.watch.is_due_unless(recovery, |it| {
+            let reason = self.strangers.suspension(it).or_else(|| obstacle(it));
+            reason.or_else(|| unserved_slot(it, may_have_gaps))
+        });
+        if self.watch.suspension_reason().is_some() {
+            return Ok(());
+        }
+        self.inner.recovery(recovery)
+    }
+
+    fn suspension_reason(&self) -> Option<&str> {
+        self.watch.suspension_reason().or_else(|| self.inner.suspension_reason())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.inner.exercised()
+    }
+}
+
+fn config_of(node: NodeId, recovery: &Recovery<'_, RedisNode>) -> RedisConfig {
+    recovery.config().of_node(&recovery.node_list().node_spec(node).role, recovery.memory(node))
+}
+
+/// Returns `true` if the scenario assigns slots, but not all of them.
+fn begins_with_gaps(recovery: &Recovery<'_, RedisNode>) -> bool {
+    let node_list = recovery.node_list();
+    let slots = node_list.ids().filter_map(|id| settings(node_list, id)?.cluster.slots.as_ref());
+    let assigned: usize = slots.map(Slots::len).sum();
+    (1..usize::from(SLOTS)).contains(&assigned)
+}
+
+/// Returns the fault or the setting that keeps clients from the cluster.
+fn obstacle(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
+    let node_list = recovery.node_list();
+    let running: Vec<NodeId> = servers(node_list).filter(|id| recovery.is_up(*id)).collect();
+    let syncs_writes = running
+        .iter()
+        .map(|id| config_of(*id, recovery))
+        .any(|config| config.appendonly && config.appendfsync == AppendFsync::Always);
+    let sync = if syncs_writes { recovery.usual_disk().sync.longest() } else { Duration::ZERO };
+    let round_trip = recovery.usual_link().delay.longest().times(2);
+    // After a timeout, a client connects to any node, and then to the owner.
+    let operation = round_trip.times(4) + sync.times(3);
+    let lost = servers(node_list).find(|id| !recovery.is_up(*id));
+    let of_client = |role: &RedisRole| {
+        let RedisRole::Client(client) = role else { return None };
+        let give_up = client.give_up.unwrap_or(recovery.config().client_give_up);
+        let retry = client.retry.unwrap_or(recovery.config().client_retry);
+        let contact = lost.filter(|_| client.keeps_contact);
+        // A client that repeats its request dials again.
+        too_slow("a connection", round_trip, retry)
+            .or_else(|| too_slow("an operation", operation, give_up))
+            .or_else(|| too_slow("a reply", give_up.times(2), reply_limit(recovery)))
+            .or_else(|| contact.map(|id| format!("{} is down", node_list.name(id))))
+    };
+    instability(recovery)
+        .or_else(|| impairment(recovery, &running))
+        .or_else(|| node_list.iter().find_map(|(_, node_spec)| of_client(&node_spec.role)))
+        .or_else(|| too_slow("rejoining", settling_time(recovery), recovery.window.length()))
+}
+
+/// Returns why a running node need not find a master for each slot.
+fn unserved_slot(recovery: &Recovery<'_, RedisNode>, may_have_gaps: bool) -> Option<String> {
+    let views = views(recovery);
+    let name = |id: NodeId| recovery.node_list().name(id);
+    let is_over = recovery.phase == Phase::Ends;
+    views.iter().find_map(|(id, view)| {
+        let conf = view.conf();
+        // Votes can split any number of times, so no time limit covers a failover.
+        let mut owners = conf.map.parts(0..SLOTS).filter_map(|(_, owner)| owner);
+        if let Some(owner) = owners.find(|owner| !recovery.is_up(*owner)) {
+            return Some(format!("{} is down", name(owner)));
+        }
+        // `views-converge` and `members-rejoin` demand a cause for these two states.
+        let is_disputed = || {
+            views.iter().any(|(other, own)| own.conf().map.slots(*other) != conf.map.slots(*other))
+        };
+        let keeps_fail = view.fail.keys().any(|peer| recovery.is_up(*peer));
+        let has_gap = may_have_gaps && conf.map.parts(0..SLOTS).any(|(_, owner)| owner.is_none());
+        // Only an administrator ends a migration whose target has lost the import.
+        let is_one_sided = conf.open.iter().any(|(slot, migration)| {
+            let Migration::Migrating(target) = migration else { return false };
+            views.get(target).is_none_or(|target| !target.conf().is_importing(*slot))
+        });
+        let is_stale = is_over && !is_alone(*id, view, recovery) && (keeps_fail || is_disputed());
+        (has_gap || is_one_sided || is_stale)
+            .then(|| format!("{} finds no master for some slots", name(*id)))
+    })
+}
+
+/// Returns `true` for a server that has not joined yet.
+fn is_alone(node: NodeId, view: &Member, recovery: &Recovery<'_, RedisNode>) -> bool {
+    joins(node, recovery) && count(view.conf().nodes()) == 1
+}
+
+/// See [`Recovers::settling_time`](crate::kit::Recovers::settling_time).
+pub(in crate::redis) fn settling_time(recovery: &Recovery<'_, RedisNode>) -> Duration {
+    let times = Times::of(recovery);
+    let needs_replicas =
+        servers(recovery.node_list()).any(|id| config_of(id, recovery).min_replicas_to_write > 0);
+    let need =
+        if needs_replicas { times.rejoin(snapshot_time(recovery)) } else { times.readmission() };
+    need.max(reply_limit(recovery))
+}
+
+/// Returns `true` if the nodes that run must refuse commands with this error.
+pub(in crate::redis) fn may_refuse(recovery: &Recovery<'_, RedisNode>, reason: &str) -> bool {
+    let ids = recovery.node_list().ids();
+    let mut nodes = ids.filter_map(|id| Some((id, member(recovery.memory(id))?)));
+    if reason == NOT_SERVED {
+        return nodes.any(|(id, view)| is_alone(id, view, recovery));
+    }
+    let lacks_replicas = |(id, view): (NodeId, &Member)| {
+        let replicas = count(views(recovery).values().filter(|it| it.master() == Some(id)));
+        view.conf().has_slots(id) && replicas < config_of(id, recovery).min_replicas_to_write
+    };
+    reason == Refusal::NoReplicas.text() && nodes.any(lacks_replicas)
+}

@@ -1,0 +1,242 @@
+//! The commands of an administrator take effect, and what they begin ends.
+//!
+//! Other liveness properties are suspended while a server is paused, blocked or without a disk.
+//! This one requires a command or a disk error for each of these states, and that it ends in time.
+
+use sim_engine::{
+    Duration, Instant, Invariant, InvariantInfo, InvariantKind, Look, Moment, NodeId, Phase, Reads,
+    Recovery, Topics, Violation,
+};
+
+use super::catch_up::has_proved_disk_error;
+use super::{CRON, emitter, own_config, server, slot, snapshot_time, stepped};
+use crate::redis::admin::{Admin, AdminLine, Order, Paused};
+use crate::redis::config::RedisConfig;
+use crate::redis::roles::{RedisRole, servers};
+use crate::redis::server::{Hold, Server};
+use crate::redis::state::Refusal;
+use crate::redis::{Fact, ProcessFact, RedisNode};
+
+pub(in crate::redis) const COMMANDS_TAKE_EFFECT: InvariantInfo = InvariantInfo {
+    name: "commands-take-effect",
+    kind: InvariantKind::Liveness,
+    statement: "REPLICAOF, CONFIG SET and SHUTDOWN take effect; after a recovery, a server stops \
+                writes only for as long as a command or a disk error requires",
+    short: "commands take effect, and pauses end",
+};
+
+/// The time for the periodic work, and for a slow sync that has begun before the recovery.
+const MARGIN: Duration = Duration::secs(8);
+
+/// See [`COMMANDS_TAKE_EFFECT`].
+#[derive(Clone, Debug, Default)]
+pub(in crate::redis) struct CommandsTakeEffect {
+    orders: Vec<Orders>,
+    exercised: u64,
+}
+
+/// The commands that a server has received since its start.
+#[derive(Clone, Debug, Default)]
+struct Orders {
+    started_at: Instant,
+    /// Whether it has started from an append-only file, which need not be synced yet.
+    has_log: bool,
+    /// The time of the last one.
+    last_at: Instant,
+    /// The time of those that delay all later commands.
+    blocks: Duration,
+    /// The longest time of those that delay only writes.
+    pause: Duration,
+    saves: u64,
+    /// The states that last until another command ends them.
+    endless: Vec<Hold>,
+    /// The first `SHUTDOWN`, unless the server has refused one.
+    shutdown_at: Option<Instant>,
+    has_shutdown: bool,
+    /// Those that change a role or settings, with the beginning of their replies.
+    changes: Vec<(String, Admin)>,
+}
+
+impl Invariant<RedisNode> for CommandsTakeEffect {
+    fn name(&self) -> &'static str {
+        COMMANDS_TAKE_EFFECT.name
+    }
+
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::facts(Topics::OTHER).and(Reads::INCARNATIONS)
+    }
+
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Server(_))
+    }
+
+    fn commanded(&mut self, at: Instant, node: NodeId, command: &Admin) {
+        slot(&mut self.orders, node).note(at, command);
+    }
+
+    fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
+        let orders = slot(&mut self.orders, look.node);
+        if look.moment != Moment::Step {
+            let has_file = stepped(look).and_then(Server::saved).is_some();
+            let has_log = has_file && own_config(look).appendonly;
+            *orders = Orders { started_at: look.at, has_log, ..Orders::default() };
+        }
+        let name = look.node_list().name(look.node);
+        for (event, fact) in look.facts() {
+            match fact {
+                // The same step then executes all commands that have waited.
+                Fact::Process(ProcessFact::ClientsUnpaused) => break,
+                Fact::Process(ProcessFact::RdbSaveFailed | ProcessFact::WritesStopped { .. }) => {
+                    let Some(server) = stepped(look) else { continue };
+                    let config = own_config(look);
+                    let is_proved =
+                        has_proved_disk_error(look.node_list(), look.node, server, &config);
+                    if server.disk_error(&config).is_some() && !is_proved {
+                        let why = format!("{name} refuses writes, but no setting requires that");
+                        return Err(Violation::new(why, [event]));
+                    }
+                }
+                Fact::Reply { text } => {
+                    let order = orders.changes.iter().find(|(start, _)| text.starts_with(start));
+                    let Some((_, command)) = order else { continue };
+                    let Some(server) = emitter(look, event) else { continue };
+                    self.exercised += 1;
+                    if !is_in_effect(look, server, command) {
+                        let why = format!("{name} has confirmed `{command}` without executing it");
+                        return Err(Violation::new(why, [event]));
+                    }
+                }
+                _ => {}
+            }
+        }
+        let is_refused_exit = |fact: &Fact| {
+            let Fact::CommandRefused { text, .. } = fact else { return false };
+            text.to_ascii_uppercase().starts_with("SHUTDOWN")
+        };
+        if orders.shutdown_at.is_some() && look.facts().any(|(_, fact)| is_refused_exit(fact)) {
+            orders.shutdown_at = None;
+        }
+        Ok(())
+    }
+
+    fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
+        if recovery.phase != Phase::Ends {
+            return Ok(());
+        }
+        for node in servers(recovery.node_list()) {
+            let Some(server) = server(recovery.memory(node)) else { continue };
+            let role = &recovery.node_list().node_spec(node).role;
+            let config = recovery.config().of_node(role, recovery.memory(node));
+            let orders = slot(&mut self.orders, node);
+            let due = orders.due(recovery, &config);
+            let is_impaired = recovery.machine(node).had_fault(recovery.window.since + CRON);
+            if due > recovery.at || is_impaired {
+                continue;
+            }
+            self.exercised += 1;
+            if let Some(why) = orders.overdue(recovery, node, server, &config) {
+                return Err(Violation::new(why, [recovery.event]));
+            }
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}
+
+/// Returns `true` if the server is in the state that a command asks for.
+fn is_in_effect(look: &Look<'_, RedisNode>, server: &Server, command: &Admin) -> bool {
+    let followed = server.master().map(|link| look.node_list().name(link.node()));
+    match command {
+        Admin::Replicaof { master, .. } => followed == Some(master.as_str()),
+        Admin::ReplicaofNoOne {} => followed.is_none(),
+        Admin::Line(AdminLine { order: Order::Configure(changes), .. }) => {
+            let config = own_config(look);
+            changes.apply(&config) == Ok(config)
+        }
+        _ => true,
+    }
+}
+
+impl Orders {
+    fn note(&mut self, at: Instant, command: &Admin) {
+        self.last_at = at;
+        if command.exit().is_some() {
+            self.shutdown_at.get_or_insert(at);
+            self.has_shutdown = true;
+            self.saves += 1;
+        }
+        match command {
+            Admin::Replicaof { .. }
+            | Admin::ReplicaofNoOne {}
+            | Admin::Line(AdminLine { order: Order::Configure(_), .. }) => {
+                self.changes.push((format!("{command} => "), command.clone()));
+            }
+            Admin::Slow { takes: length, .. }
+            | Admin::Line(AdminLine {
+                order: Order::Sleep(length) | Order::Pause(Paused::All, length),
+                ..
+            }) => self.blocks = self.blocks + *length,
+            Admin::Failover { timeout: Some(length), .. }
+            | Admin::Line(AdminLine { order: Order::Pause(Paused::Writes, length), .. }) => {
+                self.pause = self.pause.max(*length);
+            }
+            Admin::Line(AdminLine { order: Order::Save, .. }) => self.saves += 1,
+            Admin::Failover { timeout: None, .. } => self.endless.push(Hold::Failover),
+            Admin::EndlessScript {} => self.endless.push(Hold::Script),
+            _ => {}
+        }
+    }
+
+    /// The time at which all of them have ended. A paused process receives them with the recovery.
+    fn due(&self, recovery: &Recovery<'_, RedisNode>, config: &RedisConfig) -> Instant {
+        let exit = if self.has_shutdown { config.shutdown_timeout } else { Duration::ZERO };
+        // One more save repairs the append-only file, or creates it.
+        let save = snapshot_time(recovery) + recovery.usual_disk().sync.longest().times(4);
+        let begin = self.last_at.max(self.started_at).max(recovery.window.since);
+        begin + self.blocks + self.pause.max(exit) + save.times(self.saves + 1) + MARGIN
+    }
+
+    /// Returns what a server should have completed by now.
+    fn overdue(
+        &self,
+        recovery: &Recovery<'_, RedisNode>,
+        node: NodeId,
+        server: &Server,
+        config: &RedisConfig,
+    ) -> Option<String> {
+        let machine = recovery.machine(node);
+        let name = recovery.node_list().name(node);
+        // The deadlines of `SHUTDOWN` and `FAILOVER` are times of day.
+        let has_moved_deadline = |hold: Hold| {
+            matches!(hold, Hold::Shutdown | Hold::Failover)
+                && machine.had_clock_fault(self.started_at)
+        };
+        // A node of a cluster also waits for `nodes.conf` and for `MIGRATE`.
+        let may_wait = |hold: Hold| hold == Hold::Command && config.cluster.enabled;
+        let is_excused =
+            |hold: Hold| self.endless.contains(&hold) || has_moved_deadline(hold) || may_wait(hold);
+        let is_recent = |at: Instant| machine.monotonic.since(at) < CRON;
+        let delay = server.last_delay().is_some_and(is_recent).then_some(Hold::Command);
+        let hold = server.hold().or(delay);
+        if self.endless.contains(&Hold::Script) || hold.is_some_and(is_excused) {
+            return None;
+        }
+        // A failed sync can discard the refusal.
+        let must_exit = self.shutdown_at.is_some_and(|at| !machine.had_disk_error(at));
+        let lacks_log = config.appendonly && recovery.durable(node).append_only.is_none();
+        if must_exit {
+            Some(format!("{name} still runs after SHUTDOWN"))
+        } else if hold.is_some() {
+            Some(format!("{name} still delays writes, although no command requires that"))
+        } else if server.disk_error(config) == Some(Refusal::AppendFailed) {
+            Some(format!("{name} still refuses writes, although its disk works again"))
+        } else if lacks_log && !self.has_log && !server.is_loading() {
+            Some(format!("{name} has no append-only file, although appendonly is set"))
+        } else {
+            None
+        }
+    }
+}

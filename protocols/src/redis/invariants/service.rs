@@ -1,0 +1,116 @@
+//! When clients must be served again: the requirements of `requests-answered` and
+//! `operations-succeed`.
+
+use sim_engine::{Duration, NodeId, OperationRecord, Phase, Recovery};
+
+use super::catch_up::{level_of, time_to_reach_master};
+use super::{ReplicasCatchUp, server};
+use crate::kit::{
+    RecoveringService, RecoveryInvariant, connection_fault, reply_limit, to_u64, too_slow,
+    with_clients,
+};
+use crate::redis::client::REFUSALS;
+use crate::redis::cluster::invariants::{may_refuse, settling_time};
+use crate::redis::config::RedisConfig;
+use crate::redis::roles::{ClientSettings, RedisRole, servers};
+use crate::redis::server::{Hold, MasterLink, Server};
+use crate::redis::state::Refusal;
+use crate::redis::{Instance, RedisNode};
+
+type Recovered<'a> = Recovery<'a, RedisNode>;
+
+/// Sentinel and Cluster need the time and the requirements of their failovers in addition.
+impl RecoveringService for Instance {
+    fn suspension(recovery: &Recovered<'_>) -> Option<String> {
+        // `InCluster` has the requirements of a cluster.
+        if recovery.config().cluster.enabled {
+            return None;
+        }
+        let all: Vec<NodeId> = servers(recovery.node_list()).collect();
+        ReplicasCatchUp::suspension(recovery)
+            .or_else(|| connection_fault(recovery, &with_clients(recovery, &all)))
+            .or_else(|| clients(recovery).find_map(|client| impatience(recovery, client)))
+            .or_else(|| all.iter().find_map(|node| lack_of_servers(recovery, *node)))
+    }
+
+    fn settling_time(recovery: &Recovered<'_>) -> Duration {
+        if recovery.config().cluster.enabled {
+            return settling_time(recovery);
+        }
+        let needs_replicas = |node: NodeId| replicas_needed(recovery, node) > 0;
+        if servers(recovery.node_list()).any(needs_replicas) {
+            reply_limit(recovery).max(time_to_reach_master(recovery))
+        } else {
+            reply_limit(recovery)
+        }
+    }
+
+    fn may_fail(recovery: &Recovered<'_>, _: &OperationRecord, reason: &str) -> bool {
+        // `replicas-catch-up` limits the time without a master, and the data can refuse `INCR`.
+        REFUSALS.contains(&reason)
+            || reason == Refusal::MasterDown.text()
+            || reason.starts_with("ERR value is not an integer")
+            || recovery.config().cluster.enabled && may_refuse(recovery, reason)
+    }
+}
+
+fn clients<'a>(recovery: &Recovered<'a>) -> impl Iterator<Item = &'a ClientSettings> + use<'a> {
+    recovery.node_list().iter().filter_map(|(_, node_spec)| match &node_spec.role {
+        RedisRole::Client(settings) => Some(settings),
+        RedisRole::Server(_) | RedisRole::Sentinel(_) => None,
+    })
+}
+
+fn config_of(recovery: &Recovered<'_>, node: NodeId) -> RedisConfig {
+    recovery.config().of_node(&recovery.node_list().node_spec(node).role, recovery.memory(node))
+}
+
+/// The number of replicas without which the writes at a server do not succeed.
+fn replicas_needed(recovery: &Recovered<'_>, node: NodeId) -> u32 {
+    let awaited = clients(recovery).filter_map(|client| client.wait).map(|wait| wait.replicas);
+    awaited.fold(config_of(recovery, node).min_replicas_to_write, u32::max)
+}
+
+/// Returns why a client can give up although all servers work.
+fn impatience(recovery: &Recovered<'_>, client: &ClientSettings) -> Option<String> {
+    let node_list = recovery.node_list();
+    let times = client.options(recovery.config().client_times(), node_list).times;
+    let round_trip = recovery.usual_link().delay.longest().times(2);
+    let has_log = servers(node_list).any(|node| config_of(recovery, node).appendonly);
+    let sync = if has_log { recovery.usual_disk().sync.longest().times(2) } else { Duration::ZERO };
+    // A client connects to one server after the other, and sends its write to each.
+    let search = round_trip.times(2 * to_u64(servers(node_list).count()));
+    let confirmation = round_trip + sync.times(2);
+    let wait = client.wait.map_or(Duration::ZERO, |_| round_trip + confirmation);
+    let limit = client.wait.map(|wait| wait.timeout).filter(|limit| *limit > Duration::ZERO);
+    // Without enough replicas, the outcome of each write is unknown: no reply counts.
+    let replicas = client.wait.map(|_| time_to_reach_master(recovery) + times.client_give_up);
+    too_slow("a connection", round_trip, times.client_retry)
+        .or_else(|| too_slow("an operation", search + sync + wait, times.client_give_up))
+        .or_else(|| too_slow("a reply", times.client_give_up.times(2), reply_limit(recovery)))
+        .or_else(|| too_slow("WAIT", confirmation, limit?))
+        .or_else(|| too_slow("a replica", replicas?, reply_limit(recovery)))
+}
+
+/// Returns why the roles that commands have assigned allow no writes at a server or its master.
+fn lack_of_servers(recovery: &Recovered<'_>, node: NodeId) -> Option<String> {
+    // A failover that has begun before the recovery can still change the roles.
+    if recovery.phase != Phase::Ends {
+        return None;
+    }
+    let name = recovery.node_list().name(node);
+    let own = server(recovery.memory(node))?;
+    if own.hold() == Some(Hold::Script) {
+        return Some(format!("{name} runs a script without an end"));
+    }
+    if level_of(recovery, node).is_none() {
+        return Some(format!("{name} follows replicas that follow each other"));
+    }
+    let follows = |other: &NodeId| {
+        let link = server(recovery.memory(*other)).and_then(Server::master);
+        link.map(MasterLink::node) == Some(node)
+    };
+    let replicas = to_u64(servers(recovery.node_list()).filter(follows).count());
+    let is_short = own.master().is_none() && replicas < u64::from(replicas_needed(recovery, node));
+    is_short.then(|| format!("{name} has fewer replicas than its writes require"))
+}

@@ -1,0 +1,166 @@
+//! SDOWN, judged by the replies that have not reached a Sentinel.
+
+use sim_engine::{
+    Delivery, Duration, Instant, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Reads,
+    Violation,
+};
+
+use super::replies::is_pong;
+use super::{Samples, stepped};
+use crate::redis::RedisNode;
+use crate::redis::config::RedisConfig;
+use crate::redis::events::SentinelEvent;
+use crate::redis::facts::Fact;
+use crate::redis::invariants::{own_config, slot};
+use crate::redis::process::ProcessFact;
+use crate::redis::roles::RedisRole;
+
+pub(super) const SILENCE_IS_NOTICED: InvariantInfo = InvariantInfo {
+    name: "silence-is-noticed",
+    kind: InvariantKind::Liveness,
+    statement: "outside TILT, a Sentinel considers an instance down if it has received no valid \
+                reply from it for down-after and 4 s",
+    short: "a silent instance becomes SDOWN",
+};
+
+/// `down_after` counts from the next ping, which can follow an invalid reply and a new connection.
+pub(super) const PING_DELAY: Duration = Duration::secs(4);
+/// After a longer time between two replies, many commands can be without a reply.
+const BACKLOG_GAP: Duration = Duration::secs(2);
+/// The time in which their replies arrive.
+const BACKLOG_TIME: Duration = Duration::secs(5);
+
+/// The valid replies to pings that the engine has delivered.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Pongs {
+    /// By Sentinel and sender.
+    last: Vec<Vec<Pong>>,
+    /// When each Sentinel last replaced an instance or its settings, or started.
+    renewed: Vec<Instant>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Pong {
+    at: Instant,
+    /// The end of the last gap that was longer than `BACKLOG_GAP`.
+    resumed: Option<Instant>,
+}
+
+impl Pongs {
+    pub(super) fn note(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        if !is_pong(delivery.message) {
+            return;
+        }
+        let pong = slot(slot(&mut self.last, delivery.to), delivery.from);
+        if delivery.at.since(pong.at) > BACKLOG_GAP {
+            pong.resumed = Some(delivery.at);
+        }
+        pong.at = delivery.at;
+    }
+
+    pub(super) fn record(&mut self, look: &Look<'_, RedisNode>, fact: &Fact) {
+        let is_renewed = matches!(
+            fact,
+            Fact::Process(ProcessFact::AddressUpdated { .. })
+                | Fact::Sentinel(
+                    SentinelEvent::Monitor { .. }
+                        | SentinelEvent::SwitchMaster { .. }
+                        | SentinelEvent::Reply { .. }
+                        | SentinelEvent::About { name: "+slave" | "+sentinel", .. }
+                )
+        );
+        if is_renewed {
+            *slot(&mut self.renewed, look.node) = look.at;
+        }
+    }
+
+    fn pong(&self, sentinel: NodeId, instance: NodeId) -> Pong {
+        let pong = self.last.get(sentinel.index()).and_then(|all| all.get(instance.index()));
+        pong.copied().unwrap_or_default()
+    }
+
+    /// The time of the last valid reply; 0 if there was none.
+    pub(super) fn last(&self, sentinel: NodeId, instance: NodeId) -> Instant {
+        self.pong(sentinel, instance).at
+    }
+
+    /// Since when a Sentinel has monitored an instance without a valid reply.
+    pub(super) fn silent_since(&self, sentinel: NodeId, instance: NodeId) -> Instant {
+        let renewed = self.renewed.get(sentinel.index()).copied().unwrap_or_default();
+        self.last(sentinel, instance).max(renewed)
+    }
+
+    /// With 100 commands without a reply, a Sentinel sends no ping, and so misses none
+    /// (`sentinelSendPeriodicCommands`).
+    fn may_have_backlog(&self, sentinel: NodeId, instance: NodeId) -> bool {
+        let pong = self.pong(sentinel, instance);
+        pong.resumed.is_some_and(|resumed| pong.at.since(resumed) < BACKLOG_TIME)
+    }
+}
+
+/// Each failover begins with SDOWN, and a replica that is down must not be promoted.
+#[derive(Debug, Default)]
+pub(super) struct SilenceIsNoticed {
+    pongs: Pongs,
+    samples: Samples,
+    exercised: u64,
+}
+
+impl Invariant<RedisNode> for SilenceIsNoticed {
+    fn name(&self) -> &'static str {
+        SILENCE_IS_NOTICED.name
+    }
+
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::FACTS.and(Reads::MESSAGES)
+    }
+
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Sentinel(_))
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        self.pongs.note(delivery);
+    }
+
+    fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
+        for (_, fact) in look.facts() {
+            self.pongs.record(look, fact);
+        }
+        if !self.samples.is_due(look) {
+            return Ok(());
+        }
+        let Some(sentinel) = stepped(look) else { return Ok(()) };
+        let limit = own_config(look).sentinel.down_after + PING_DELAY;
+        let machine = look.machine(look.node);
+        for instance in sentinel.instances() {
+            let since = self.pongs.silent_since(look.node, instance.node);
+            let silent = look.at.since(since);
+            if silent <= limit
+                || machine.had_fault(since)
+                || self.pongs.may_have_backlog(look.node, instance.node)
+            {
+                continue;
+            }
+            self.exercised += 1;
+            if !instance.is_down() {
+                let name = look.node_list().name(look.node);
+                let other = look.node_list().name(instance.node);
+                let why = format!(
+                    "{name} has received no valid reply from {other} for {silent}, but does not \
+                     consider it down"
+                );
+                return Err(Violation::new(why, [look.event]));
+            }
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}
