@@ -124,6 +124,7 @@ impl Protocol for MultiRaft {
         Setting::fixed("old_map", "depends on the map"),
         Setting::one_of("first_leaders", &["true", "false"]),
     ];
+    const STRICT: &'static [sim_engine::Strict] = &[sim_engine::Strict::ANY_FAULT];
 
     fn invariants() -> Vec<Box<dyn Invariant<MultiRaftNode>>> {
         invariants::all()

@@ -4,15 +4,17 @@ mod isolation;
 mod observed;
 mod snapshots;
 
+use std::collections::BTreeSet;
 use std::fmt::Debug;
 
 use sim_engine::{
-    Duration, End, EventId, Invariant, InvariantInfo, Look, Meaning, NodeId, Reads, Recovery,
-    Violation,
+    Duration, End, Ending, EventId, Invariant, InvariantInfo, Look, Meaning, NodeId,
+    OperationRecord, Reads, Recovery, Violation,
 };
 
 use super::MvccNode;
 use super::config::MvccConfig;
+use super::operation::{LOCK_TIMEOUT, Statement};
 use super::server::Database;
 use crate::kit::time_bounds::{Delays, Replies, Timeout};
 use crate::kit::{
@@ -158,4 +160,32 @@ impl RecoveringService for Database {
                 .suspension(recovery)
         })
     }
+
+    /// Conflicts abort transactions, and so does a crash. A lock that is never released times out
+    /// although no other client has a transaction with a write of its key.
+    fn may_fail(recovery: &Recovery<'_, MvccNode>, record: &OperationRecord, reason: &str) -> bool {
+        reason != LOCK_TIMEOUT || has_open_rival(recovery, record)
+    }
+}
+
+/// Returns `true` if another client has written the key of a statement, and had no reply to an end
+/// of that transaction when the statement began.
+fn has_open_rival(recovery: &Recovery<'_, MvccNode>, record: &OperationRecord) -> bool {
+    let end = record.ended.as_ref().map_or(recovery.at, |ended| ended.at);
+    let mut rivals = BTreeSet::new();
+    for other in recovery.history.operations.iter().take_while(|other| other.invoked_at <= end) {
+        let is_over = other.ended.as_ref().is_some_and(|ended| {
+            ended.at < record.invoked_at && !matches!(ended.ending, Ending::Unknown(_))
+        });
+        match Statement::of(&other.operation) {
+            Some(Statement::Write(key, _)) if record.operation.keys().any(|own| own == key) => {
+                rivals.insert(other.client);
+            }
+            Some(Statement::Commit | Statement::Abort) if is_over => {
+                rivals.remove(&other.client);
+            }
+            Some(_) | None => {}
+        }
+    }
+    rivals.iter().any(|client| *client != record.client)
 }

@@ -48,6 +48,7 @@ pub(super) const IGNORE_ASKING: Mutant = Mutant("ignore-asking");
 pub(super) const IGNORE_NEW_NODES: Mutant = Mutant("ignore-new-nodes");
 pub(super) const IGNORE_NEW_ADDRESSES: Mutant = Mutant("ignore-new-addresses");
 pub(super) const ENDLESS_PAUSE: Mutant = Mutant("endless-pause");
+pub(super) const NO_SECOND_ELECTION: Mutant = Mutant("no-second-election");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
@@ -215,5 +216,10 @@ pub const ALL: &[MutantInfo] = &[
         ENDLESS_PAUSE,
         "a master delays writes forever if a manual failover times out",
         &["requests-answered", "operations-succeed"],
+    ),
+    bug(
+        NO_SECOND_ELECTION,
+        "a replica that has lost an election begins no other one",
+        &["failed-master-replaced"],
     ),
 ];

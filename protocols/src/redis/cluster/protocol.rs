@@ -47,11 +47,12 @@ const SYNCED: Strict = Strict::under(&[
 
 /// A master waits until its replica has all writes. Duplicates do not reach a process.
 const COORDINATED: Strict = Strict::under(&["duplicate"]).with_fields(&[
-    // Drawn commands come so fast that a node wins again with the votes of its last election.
+    // Drawn commands go to several replicas at once, or come so fast that a node wins again with
+    // the votes of its last election. Both are known limits.
     (
         "steps",
         r#"[{"at": "1s", "may_miss": true, "repeat": {"every": "6s", "times": 3},
-             "do": {"admin": {"node": "server", "command": "CLUSTER FAILOVER"}}}]"#,
+             "do": {"admin": {"node": "a follower", "command": "CLUSTER FAILOVER"}}}]"#,
     ),
     ("network.delay", r#"{"uniform": {"min": "1ms", "max": "20ms"}}"#),
     ("disk.sync", r#"{"uniform": {"min": "0s", "max": "5ms"}}"#),

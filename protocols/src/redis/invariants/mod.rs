@@ -29,6 +29,7 @@ pub use offsets::OffsetMonotonicity;
 pub use prefix::ReplicationPrefix;
 #[expect(deprecated, reason = "a released name")]
 pub use self_reported::WaitMeansExecuted;
+pub(super) use service::config_of;
 pub use synchronization::{NoNeedlessFullSync, NoSyncWithoutMaster};
 
 use sim_engine::{EventId, Invariant, InvariantInfo, InvariantKind, Look, NodeId};

@@ -61,14 +61,15 @@ fn clients<'a>(recovery: &Recovered<'a>) -> impl Iterator<Item = &'a ClientSetti
     })
 }
 
-fn config_of(recovery: &Recovered<'_>, node: NodeId) -> RedisConfig {
+/// The settings of a server, with those that commands have changed.
+pub(in crate::redis) fn config_of(node: NodeId, recovery: &Recovered<'_>) -> RedisConfig {
     recovery.config().of_node(&recovery.node_list().node_spec(node).role, recovery.memory(node))
 }
 
 /// The number of replicas without which the writes at a server do not succeed.
 fn replicas_needed(recovery: &Recovered<'_>, node: NodeId) -> u32 {
     let awaited = clients(recovery).filter_map(|client| client.wait).map(|wait| wait.replicas);
-    awaited.fold(config_of(recovery, node).min_replicas_to_write, u32::max)
+    awaited.fold(config_of(node, recovery).min_replicas_to_write, u32::max)
 }
 
 /// Returns why a client can give up although all servers work.
@@ -76,7 +77,7 @@ fn impatience(recovery: &Recovered<'_>, client: &ClientSettings) -> Option<Strin
     let node_list = recovery.node_list();
     let times = client.options(recovery.config().client_times(), node_list).times;
     let round_trip = recovery.usual_link().delay.longest().times(2);
-    let has_log = servers(node_list).any(|node| config_of(recovery, node).appendonly);
+    let has_log = servers(node_list).any(|node| config_of(node, recovery).appendonly);
     let sync = if has_log { recovery.usual_disk().sync.longest().times(2) } else { Duration::ZERO };
     // A client connects to one server after the other, and sends its write to each.
     let search = round_trip.times(2 * to_u64(servers(node_list).count()));

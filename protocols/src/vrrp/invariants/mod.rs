@@ -4,7 +4,7 @@ mod adverts;
 mod clients;
 mod masters;
 
-use sim_engine::{Duration, Invariant, InvariantInfo, Look, NodeId, Recovery};
+use sim_engine::{Duration, Invariant, InvariantInfo, Look, NodeId, OperationRecord, Recovery};
 
 use super::VrrpNode;
 use super::client::{PROBE_TIMEOUT, entry_lifetime};
@@ -124,5 +124,11 @@ impl RecoveringService for Host {
         }
         disturbance(recovery)
             .or_else(|| replies(config, Delays::usual(recovery)).suspension(recovery))
+    }
+
+    /// A master whose service has failed refuses requests. `one-master` judges whether it may keep
+    /// the address.
+    fn may_fail(recovery: &Recovery<'_, VrrpNode>, _: &OperationRecord, _: &str) -> bool {
+        hosts(recovery).iter().any(|(_, host)| host.has_address() && !host.service_works())
     }
 }

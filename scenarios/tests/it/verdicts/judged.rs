@@ -18,6 +18,7 @@ fn main_properties_are_judged_in_70_percent_of_the_seeds() {
             let (code, out, notes) = folder.texts(&words);
             assert_eq!(code, 0, "{scenario}: {out}{notes}");
             let summary: Value = out.parse().unwrap();
+            assert_eq!(summary["strict_seeds"], seeds / 5, "{scenario}");
             let is_rare = |invariant: &&str| {
                 summary["judged"][invariant]["percent"].as_u64().is_none_or(|percent| percent < 70)
             };

@@ -11,6 +11,7 @@ mod keys;
 mod recovery;
 mod redirects;
 mod rejoin;
+mod replacement;
 mod resharding;
 mod service;
 mod settling;
@@ -63,6 +64,7 @@ pub const INFO: &[InvariantInfo] = &[
     rejoin::MEMBERS_REJOIN,
     REQUESTS_ANSWERED,
     OPERATIONS_SUCCEED,
+    replacement::MASTER_REPLACED,
 ];
 
 /// Creates the invariants for a run.
@@ -87,6 +89,7 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
         Box::new(Settled::<MembersRejoin>::default()),
         Box::new(InCluster::<RequestsAnswered<RedisNode>>::default()),
         Box::new(InCluster::<OperationsSucceed<RedisNode>>::default()),
+        Box::new(replacement::MasterReplaced::default()),
     ]
 }
 

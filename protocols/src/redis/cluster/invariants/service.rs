@@ -10,7 +10,7 @@ use crate::redis::admin::Admin;
 use crate::redis::cluster::layout::settings;
 use crate::redis::cluster::node::{Member, NOT_SERVED, count};
 use crate::redis::config::AppendFsync;
-use crate::redis::invariants::snapshot_time;
+use crate::redis::invariants::{config_of, snapshot_time};
 use crate::redis::roles::{RedisRole, servers};
 use crate::redis::state::Refusal;
 use crate::redis::state::cluster::{ClusterCommand, Migration, SLOTS, Slots};
@@ -65,10 +65,6 @@ impl<I: Invariant<RedisNode>> Invariant<RedisNode> for InCluster<I> {
     fn exercised(&self) -> u64 {
         self.inner.exercised()
     }
-}
-
-fn config_of(node: NodeId, recovery: &Recovery<'_, RedisNode>) -> RedisConfig {
-    recovery.config().of_node(&recovery.node_list().node_spec(node).role, recovery.memory(node))
 }
 
 /// Returns `true` if the scenario assigns slots, but not all of them.

@@ -10,8 +10,8 @@ use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::layout::settings;
 use crate::redis::cluster::mutants::{
     EPOCH_AFTER_ELECTION, EPOCH_OF_OLD_MASTER, IGNORE_DATA_AGE, IGNORE_OFFSETS, IGNORE_RANK,
-    RANK_COUNTS_TIES, REUSE_VOTES, SLOTLESS_VOTES, VOTE_AGAIN_AT_ONCE, VOTE_DELAY_PER_REPLICA,
-    VOTE_FOR_OLD_CLAIM, WIN_AMONG_REACHABLE,
+    NO_SECOND_ELECTION, RANK_COUNTS_TIES, REUSE_VOTES, SLOTLESS_VOTES, VOTE_AGAIN_AT_ONCE,
+    VOTE_DELAY_PER_REPLICA, VOTE_FOR_OLD_CLAIM, WIN_AMONG_REACHABLE,
 };
 use crate::redis::message::Message;
 use crate::redis::obstacles::Obstacle;
@@ -65,6 +65,10 @@ impl Member {
         let timeout = node_timeout(cx).times(2).max(Duration::secs(2));
         if cx.mutant(REUSE_VOTES) && self.election.is_won {
             self.election.starts_at = Some(now);
+        }
+        let has_lost = self.election.epoch.is_some() && !self.election.is_open;
+        if cx.mutant(NO_SECOND_ELECTION) && has_lost {
+            return;
         }
         // The pause is longer than that of the voters between two votes about one master.
         if self.election.starts_at.is_none_or(|at| now.since(at) > timeout.times(2)) {

@@ -68,8 +68,8 @@ pub fn randomized(
     let Some(entry) = scenario.registry.find(own.protocol) else { unreachable!("it was prepared") };
     let request = Request { scenario, own: &own, entry, mutant, seed };
     // The file can exclude the strict conditions, for example by a setting that is not drawn.
-    let strict = strict::of_seed(scenario, entry, seed);
-    let strictly = strict.and_then(|strict| draw(request, Some(strict)).ok());
+    let mut conditions = strict::of_seed(scenario, entry, seed).into_iter();
+    let strictly = conditions.find_map(|strict| draw(request, Some(strict)).ok());
     strictly.map_or_else(|| draw(request, None), Ok)
 }
 

@@ -12,22 +12,31 @@ use crate::run::protocol::Entry;
 /// One seed of so many is strict.
 const PERIOD: u64 = 5;
 
-/// The conditions of a seed, if it is strict. The conditions of a protocol take turns.
-pub(super) fn of_seed(scenario: &Scenario, entry: &Entry, seed: u64) -> Option<&'static Strict> {
-    if seed % PERIOD != PERIOD - 1 || has_node_settings(scenario.value()) {
-        return None;
+/// The conditions that a seed tries, in order; none unless it is strict. Those of a protocol take
+/// turns at being the first.
+pub(super) fn of_seed(scenario: &Scenario, entry: &Entry, seed: u64) -> Vec<&'static Strict> {
+    if seed % PERIOD != PERIOD - 1 {
+        return Vec::new();
     }
-    let count = u64::try_from(entry.strict.len()).ok().filter(|count| *count > 0)?;
-    entry.strict.get(usize::try_from(seed / PERIOD % count).ok()?)
+    let is_possible = |strict: &&Strict| {
+        let paths = strict.fields.iter().map(|(path, _)| *path);
+        let mut settings = paths.filter_map(|path| path.strip_prefix("config."));
+        !settings.any(|setting| is_set_by_node(scenario.value(), setting))
+    };
+    let mut all: Vec<&Strict> = entry.strict.iter().filter(is_possible).collect();
+    let turn = (seed / PERIOD).checked_rem(protocols_kit::to_u64(all.len())).unwrap_or(0);
+    all.rotate_left(usize::try_from(turn).unwrap_or(0));
+    all
 }
 
-/// True if a node has settings of its own, which would take precedence over the strict ones.
-fn has_node_settings(file: &Value) -> bool {
+/// True if a node has its own value of a setting, which would take precedence over the strict one.
+fn is_set_by_node(file: &Value, setting: &str) -> bool {
+    let pointer = format!("/config/{}", setting.replace('.', "/"));
     let systems = file["systems"].as_array().into_iter().flatten();
     let lists = systems.map(|system| &system["nodes"]).chain([&file["nodes"]]);
     let groups = lists.filter_map(Value::as_array).flatten();
     let mut roles = groups.filter_map(|group| group["role"].as_object()).flatten();
-    roles.any(|(_, settings)| !settings["config"].is_null())
+    roles.any(|(_, settings)| settings.pointer(&pointer).is_some())
 }
 
 impl Draw<'_> {
