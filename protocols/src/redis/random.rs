@@ -34,10 +34,19 @@ const INCIDENTS: &[&str] = &[
 /// down keeps the writes that its replicas lack.
 pub(in crate::redis) const REPLICATION_STRICT: &[Strict] = &[
     // The master never changes, and restarts with all writes.
-    Strict::under(&["crash", "kill-process", "partition", "cut", "loss", "pause", "slow-disk"])
-        .with_commands(&[r#""CLIENT KILL TYPE replica""#, r#""CLIENT PAUSE 2500 WRITE""#])
-        .with_fields(&[("config.appendonly", "true"), ("config.appendfsync", "always")])
-        .calm(),
+    Strict::under(&[
+        "crash",
+        "kill-process",
+        "crash-in-step",
+        "partition",
+        "cut",
+        "loss",
+        "pause",
+        "slow-disk",
+    ])
+    .with_commands(&[r#""CLIENT KILL TYPE replica""#, r#""CLIENT PAUSE 2500 WRITE""#])
+    .with_fields(&[("config.appendonly", "true"), ("config.appendfsync", "always")])
+    .calm(),
     // No process ends, and a master hands over only to a replica with all writes.
     Strict::under(&["partition", "cut", "delay", "loss", "pause"])
         .with_commands(&[r#""FAILOVER TIMEOUT 1000""#, r#""CONFIG SET appendonly yes""#])

@@ -51,7 +51,7 @@ pub struct Strict {
     pub commands: Option<&'static [&'static str]>,
     /// Fields of the scenario with their values. `config.NAME` is a setting of the system, and
     /// `role.ROLE.NAME` one of all nodes with that role. `{replicas}` stands for the number of
-    /// servers less one.
+    /// servers less one, and `{sentinels}` for that of the nodes with the role `sentinel`.
     pub fields: &'static [(&'static str, &'static str)],
     /// The invariants that hold here, although scenarios with other faults may violate them.
     pub promises: &'static [&'static str],

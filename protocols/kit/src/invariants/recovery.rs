@@ -27,7 +27,8 @@ pub trait Recovers: Node {
         reply_limit(recovery)
     }
 
-    /// Returns `true` if an operation can fail for this reason in a system without faults.
+    /// Returns `true` if an operation can end without success for this reason in a system without
+    /// faults.
     fn may_fail(_recovery: &Recovery<'_, Self>, record: &OperationRecord, _reason: &str) -> bool {
         record.operation.has_condition()
     }

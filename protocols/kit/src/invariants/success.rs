@@ -66,8 +66,12 @@ fn attempts<'h, N: Recovers>(recovery: &Recovery<'h, N>) -> BTreeMap<Class, Atte
         let Some(ended) = &record.ended else { continue };
         let has_succeeded = match ended.ending {
             Ending::Ok(_) => true,
-            Ending::Failed(reason) if N::may_fail(recovery, record, reason) => continue,
-            Ending::Failed(_) | Ending::Unknown(_) => false,
+            Ending::Failed(reason) | Ending::Unknown(reason) => {
+                if N::may_fail(recovery, record, reason) {
+                    continue;
+                }
+                false
+            }
         };
         let is_update = !matches!(record.operation, Operation::Read { .. });
         for key in record.operation.keys().map(Some).chain([None]) {

@@ -161,8 +161,8 @@ impl RecoveringService for Database {
         })
     }
 
-    /// Conflicts abort transactions, and so does a crash. A lock that is never released times out
-    /// although no other client has a transaction with a write of its key.
+    /// Conflicts abort transactions, and an idle one loses its connection. A lock that is never
+    /// released times out although no other client has a transaction with a write of its key.
     fn may_fail(recovery: &Recovery<'_, MvccNode>, record: &OperationRecord, reason: &str) -> bool {
         reason != LOCK_TIMEOUT || has_open_rival(recovery, record)
     }

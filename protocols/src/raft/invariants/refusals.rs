@@ -10,7 +10,7 @@ use super::contacts::{Contacts, keeps_time, timeouts_before};
 use super::server;
 use crate::kit::safety;
 use crate::raft::RaftNode;
-use crate::raft::config::RaftConfig;
+use crate::raft::config::{self, RaftConfig};
 use crate::raft::facts::{Fact, Upkeep};
 use crate::raft::message::Message;
 use crate::raft::server::{HEALTH_INTERVAL, Role, UNHEALTHY};
@@ -49,7 +49,8 @@ impl LeaderIsKept {
         let config = delivery.config();
         let own_term = delivery.memory(to)?.server()?.durable.term;
         let silence = self.contacts.of(to, own_term)?.silence(at);
-        let has_leader = own_term > 0 && silence < config.shortest_timeout();
+        // The timeout is rounded down to whole ticks.
+        let has_leader = own_term > 0 && silence + config.tick < config.shortest_timeout();
         let is_punctual = keeps_time(delivery.machine(to), timeouts_before(at, 1, config));
         if request.transfer || request.term <= own_term || !has_leader || !is_punctual {
             return None;
@@ -83,7 +84,8 @@ impl Invariant<RaftNode> for LeaderIsKept {
     }
 
     fn look(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
-        if look.moment == Moment::Crash {
+        // A lease that a follower has confirmed outlasts its crash.
+        if look.moment == Moment::Crash && look.config().reads != config::Reads::Lease {
             self.contacts.interrupt(look.node);
         }
         let Some(Request { voter, term, at, event, silence }) = self.request else { return Ok(()) };

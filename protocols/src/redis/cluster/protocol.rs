@@ -30,6 +30,7 @@ const SETTINGS: [Setting; RedisConfig::SETTINGS.len()] = {
 const SYNCED: Strict = Strict::under(&[
     "crash",
     "kill-process",
+    "crash-in-step",
     "partition",
     "cut",
     "delay",

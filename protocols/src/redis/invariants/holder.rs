@@ -5,7 +5,7 @@ use sim_engine::{EventId, Look, Moment, NodeId};
 use super::histories::{Histories, Version};
 use crate::redis::RedisNode;
 use crate::redis::server::{LinkState, MasterLink, Server};
-use crate::redis::state::{Keyspace, Position};
+use crate::redis::state::{Keyspace, Position, ReplicationId};
 
 /// A server, as a holder of writes.
 #[derive(Clone, Debug, Default)]
@@ -146,6 +146,11 @@ impl Holder {
     pub(super) fn version_after(&self, event: EventId) -> Option<Version> {
         let steps = self.steps.partition_point(|(step, _)| *step <= event);
         Some(self.steps[..steps].last()?.1)
+    }
+
+    /// The history of a server whose writes do not increase the offset.
+    pub(super) fn unstreamed_history(&self) -> Option<ReplicationId> {
+        self.seen.filter(|seen| !seen.is_streamed).map(|seen| seen.position.id)
     }
 
     /// Notes that a master has executed a write in the step in which it crashed.

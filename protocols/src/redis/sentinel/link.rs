@@ -96,6 +96,11 @@ impl Link {
         }
     }
 
+    /// The number of commands without a reply on the present connection.
+    pub(super) fn pending(&self) -> u64 {
+        self.pending.into()
+    }
+
     /// Returns `true` if all connections are open, or being opened.
     pub fn is_connected(&self) -> bool {
         self.commands.is_some() && (self.subscription.is_some() || !self.subscribes)

@@ -23,7 +23,7 @@ pub(super) struct InCluster<I> {
     inner: I,
     watch: RecoveryWatch,
     strangers: Strangers,
-    /// Whether an administrator has sent `CLUSTER DELSLOTS`.
+    /// Whether an administrator has sent `CLUSTER DELSLOTS` or `CLUSTER RESET`.
     has_deleted_slots: bool,
 }
 
@@ -38,7 +38,10 @@ impl<I: Invariant<RedisNode>> Invariant<RedisNode> for InCluster<I> {
 
     fn commanded(&mut self, at: Instant, node: NodeId, command: &Admin) {
         self.strangers.commanded(at, node, command);
-        self.has_deleted_slots |= matches!(subcommand(command), Some(ClusterCommand::DelSlots(_)));
+        self.has_deleted_slots |= matches!(
+            subcommand(command),
+            Some(ClusterCommand::DelSlots(_) | ClusterCommand::Reset(_))
+        );
     }
 
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {

@@ -1,6 +1,6 @@
 //! What the settings of a master promise about its files. A crash excuses no write that they cover.
 
-use sim_engine::{Duration, Instant, Look, Violation};
+use sim_engine::{Duration, Instant, Look, Reads, Violation};
 
 use super::{AcknowledgedWrites, slot};
 use crate::redis::RedisNode;
@@ -9,7 +9,7 @@ use crate::redis::config::{AppendFsync, RedisConfig, SaveRules};
 use crate::redis::invariants::losses::Write;
 use crate::redis::invariants::{CRON, SNAPSHOT_MIN};
 use crate::redis::server::{Server, WRITEBACK};
-use crate::redis::state::Position;
+use crate::redis::state::{Position, ReplicationId};
 
 /// A write can wait for a running save, and each of the two saves for a running sync.
 const SYNCS: u64 = 4;
@@ -64,6 +64,18 @@ pub(super) struct Files {
     owed: Vec<Owed>,
     /// Whether they are in the append-only file. A start can read the other file.
     owes_log: bool,
+    unseen: Option<Unseen>,
+}
+
+/// A write that a master has appended to its file in the step in which it crashed. Without a
+/// stream, only the digest places a file in its history, and no step has shown this one.
+#[derive(Clone, Copy, Debug)]
+struct Unseen {
+    history: ReplicationId,
+    /// Whether the machine has kept the cache of the file.
+    is_kept: bool,
+    /// The digest of the file on the disk, if the step has synced it.
+    synced: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -164,10 +176,41 @@ impl AcknowledgedWrites {
         Err(Violation::new(why, [look.event]))
     }
 
+    /// Notes a step that a crash has interrupted.
+    pub(super) fn note_unseen(&mut self, look: &Look<'_, RedisNode>) {
+        let has_request = !slot(&mut self.sessions, look.node).requests.is_empty();
+        let history = slot(&mut self.holders, look.node).unstreamed_history();
+        let files = slot(&mut self.files, look.node);
+        let has_log = files.duties.as_ref().is_some_and(|it| matches!(it.policy, Policy::Log(_)));
+        if has_request && has_log && look.has(Reads::WRITES) {
+            let file = look.durable(look.node).append_only.as_ref();
+            let synced = file.filter(|_| !look.synced.is_empty()).map(|it| it.keyspace.digest());
+            files.unseen = history.map(|history| Unseen { history, is_kept: true, synced });
+        }
+    }
+
+    /// Adds that write to its history, if the server starts with it.
+    pub(super) fn place_unseen(&mut self, look: &Look<'_, RedisNode>, server: &Server) {
+        let Some(unseen) = slot(&mut self.files, look.node).unseen.take() else { return };
+        let Some(file) = server.saved() else { return };
+        if file.position.is_none_or(|position| position.id != unseen.history) {
+            return;
+        }
+        let digest = file.keyspace.digest();
+        // After a power failure, the file has the write only if that was synced in its step.
+        let is_synced = unseen.synced == Some(digest);
+        if unseen.is_kept || is_synced {
+            self.histories.change(unseen.history, digest);
+        }
+    }
+
     /// Notes the writes that a server must find after the crash in which it has given them up.
     pub(super) fn note_owed(&mut self, look: &Look<'_, RedisNode>) {
         let files = slot(&mut self.files, look.node);
         files.owed.clear();
+        if let Some(unseen) = &mut files.unseen {
+            unseen.is_kept &= !look.node_list().is_powered_off(look.node);
+        }
         let Some(duties) = files.duties.take() else { return };
         files.owes_log = matches!(duties.policy, Policy::Log(_));
         for (index, write) in self.writes.iter().enumerate() {

@@ -233,6 +233,9 @@ impl AcknowledgedWrites {
     }
 
     fn on_step(&mut self, look: &Look<'_, RedisNode>, server: &Server) -> Result<(), Violation> {
+        if look.moment == Moment::Boot {
+            self.place_unseen(look, server);
+        }
         let holder = slot(&mut self.holders, look.node);
         let before = holder.version;
         if let Some(cause) = holder.observe(look, server, &mut self.histories) {
@@ -270,6 +273,7 @@ impl AcknowledgedWrites {
 
     /// The memory of a server that crashes within a step is hidden, but some effects leave.
     fn on_interrupted_step(&mut self, look: &Look<'_, RedisNode>) {
+        self.note_unseen(look);
         for (_, fact) in look.facts() {
             if let Fact::IdChange { replid, before, .. } | Fact::BacklogCreated { replid, before } =
                 fact

@@ -12,6 +12,7 @@ use crate::redis::config::RedisConfig;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::{own_config, slot};
+use crate::redis::message::Message;
 use crate::redis::process::ProcessFact;
 use crate::redis::roles::RedisRole;
 
@@ -25,37 +26,24 @@ pub(super) const SILENCE_IS_NOTICED: InvariantInfo = InvariantInfo {
 
 /// `down_after` counts from the next ping, which can follow an invalid reply and a new connection.
 pub(super) const PING_DELAY: Duration = Duration::secs(4);
-/// After a longer time between two replies, many commands can be without a reply.
-const BACKLOG_GAP: Duration = Duration::secs(2);
-/// The time in which their replies arrive.
-const BACKLOG_TIME: Duration = Duration::secs(5);
+/// With 100 commands without a reply, a Sentinel sends no ping, and so misses none
+/// (`sentinelSendPeriodicCommands`). Between two samples, the number can be that high unnoticed.
+const BACKLOG_MIN: u64 = 80;
 
 /// The valid replies to pings that the engine has delivered.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Pongs {
     /// By Sentinel and sender.
-    last: Vec<Vec<Pong>>,
+    last: Vec<Vec<Instant>>,
     /// When each Sentinel last replaced an instance or its settings, or started.
     renewed: Vec<Instant>,
 }
 
-#[derive(Clone, Copy, Debug, Default)]
-struct Pong {
-    at: Instant,
-    /// The end of the last gap that was longer than `BACKLOG_GAP`.
-    resumed: Option<Instant>,
-}
-
 impl Pongs {
     pub(super) fn note(&mut self, delivery: &Delivery<'_, RedisNode>) {
-        if !is_pong(delivery.message) {
-            return;
+        if is_pong(delivery.message) {
+            *slot(slot(&mut self.last, delivery.to), delivery.from) = delivery.at;
         }
-        let pong = slot(slot(&mut self.last, delivery.to), delivery.from);
-        if delivery.at.since(pong.at) > BACKLOG_GAP {
-            pong.resumed = Some(delivery.at);
-        }
-        pong.at = delivery.at;
     }
 
     pub(super) fn record(&mut self, look: &Look<'_, RedisNode>, fact: &Fact) {
@@ -74,14 +62,10 @@ impl Pongs {
         }
     }
 
-    fn pong(&self, sentinel: NodeId, instance: NodeId) -> Pong {
-        let pong = self.last.get(sentinel.index()).and_then(|all| all.get(instance.index()));
-        pong.copied().unwrap_or_default()
-    }
-
     /// The time of the last valid reply; 0 if there was none.
     pub(super) fn last(&self, sentinel: NodeId, instance: NodeId) -> Instant {
-        self.pong(sentinel, instance).at
+        let last = self.last.get(sentinel.index()).and_then(|all| all.get(instance.index()));
+        last.copied().unwrap_or_default()
     }
 
     /// Since when a Sentinel has monitored an instance without a valid reply.
@@ -89,19 +73,23 @@ impl Pongs {
         let renewed = self.renewed.get(sentinel.index()).copied().unwrap_or_default();
         self.last(sentinel, instance).max(renewed)
     }
+}
 
-    /// With 100 commands without a reply, a Sentinel sends no ping, and so misses none
-    /// (`sentinelSendPeriodicCommands`).
-    fn may_have_backlog(&self, sentinel: NodeId, instance: NodeId) -> bool {
-        let pong = self.pong(sentinel, instance);
-        pong.resumed.is_some_and(|resumed| pong.at.since(resumed) < BACKLOG_TIME)
-    }
+/// The commands of a Sentinel to an instance.
+#[derive(Clone, Copy, Debug, Default)]
+struct Backlog {
+    /// Those without a delivered reply, also on connections that have ended.
+    unanswered: u64,
+    /// The last time at which they kept it from sending pings.
+    full_at: Instant,
 }
 
 /// Each failover begins with SDOWN, and a replica that is down must not be promoted.
 #[derive(Debug, Default)]
 pub(super) struct SilenceIsNoticed {
     pongs: Pongs,
+    /// By Sentinel and instance.
+    backlogs: Vec<Vec<Backlog>>,
     samples: Samples,
     exercised: u64,
 }
@@ -125,11 +113,21 @@ impl Invariant<RedisNode> for SilenceIsNoticed {
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         self.pongs.note(delivery);
+        if let Message::Reply { .. } = delivery.message {
+            let backlog = slot(slot(&mut self.backlogs, delivery.to), delivery.from);
+            backlog.unanswered = backlog.unanswered.saturating_sub(1);
+        }
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         for (_, fact) in look.facts() {
             self.pongs.record(look, fact);
+        }
+        let backlogs = slot(&mut self.backlogs, look.node);
+        for (_, to, message) in look.sent() {
+            if let Message::Command { .. } = message {
+                slot(backlogs, to).unanswered += 1;
+            }
         }
         if !self.samples.is_due(look) {
             return Ok(());
@@ -138,12 +136,13 @@ impl Invariant<RedisNode> for SilenceIsNoticed {
         let limit = own_config(look).sentinel.down_after + PING_DELAY;
         let machine = look.machine(look.node);
         for instance in sentinel.instances() {
-            let since = self.pongs.silent_since(look.node, instance.node);
+            let backlog = slot(backlogs, instance.node);
+            if backlog.unanswered.min(instance.link.pending()) >= BACKLOG_MIN {
+                backlog.full_at = look.at;
+            }
+            let since = self.pongs.silent_since(look.node, instance.node).max(backlog.full_at);
             let silent = look.at.since(since);
-            if silent <= limit
-                || machine.had_fault(since)
-                || self.pongs.may_have_backlog(look.node, instance.node)
-            {
+            if silent <= limit || machine.had_fault(since) {
                 continue;
             }
             self.exercised += 1;

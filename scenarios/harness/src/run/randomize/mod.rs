@@ -180,6 +180,9 @@ impl<'s> Draw<'s> {
         }
         self.random_faults();
         let drawn = std::mem::take(&mut self.steps);
+        if self.is_calm() && self.scenario.value()["chaos"].get("core").is_some() {
+            self.change("chaos.core", json!(["all nodes"]));
+        }
         if self.is_restricted() {
             self.change("steps", Value::Array(drawn));
         } else if !drawn.is_empty() {

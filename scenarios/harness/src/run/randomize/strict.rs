@@ -60,8 +60,10 @@ impl Draw<'_> {
     pub(super) fn fix_fields(&mut self) {
         let Some(strict) = self.strict else { return };
         let replicas = self.group_sizes("server").iter().sum::<usize>().saturating_sub(1);
+        let sentinels = self.group_sizes("sentinel").iter().sum::<usize>();
         for (path, text) in strict.fields {
             let text = text.replace("{replicas}", &replicas.to_string());
+            let text = text.replace("{sentinels}", &sentinels.to_string());
             let value = serde_json::from_str(&text).unwrap_or_else(|_| json!(text));
             for path in self.paths_of(path) {
                 self.change(path, value.clone());
