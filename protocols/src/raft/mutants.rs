@@ -86,6 +86,8 @@ pub const PRE_CANDIDATE_IGNORES_LEADER: Mutant = Mutant("pre-candidate-ignores-l
 pub(super) const HEARS_CANDIDATES: Mutant = Mutant("hears-candidates");
 /// The etcd server takes peers that reply for disconnected.
 pub(super) const ALWAYS_UNHEALTHY: Mutant = Mutant("always-unhealthy");
+/// A leader that has restarted refuses all commands.
+pub(super) const REFUSES_AFTER_RESTART: Mutant = Mutant("refuses-after-restart");
 
 /// All mutants.
 pub(super) const ALL: &[MutantInfo] = &[
@@ -267,5 +269,10 @@ pub(super) const ALL: &[MutantInfo] = &[
         ALWAYS_UNHEALTHY,
         "the etcd server takes peers that reply for disconnected",
         &["refusals-have-cause"],
+    ),
+    bug(
+        REFUSES_AFTER_RESTART,
+        "a leader that has restarted refuses all commands",
+        &["operations-succeed"],
     ),
 ];

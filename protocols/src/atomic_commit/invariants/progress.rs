@@ -46,7 +46,7 @@ fn old_doubt(recovery: &Recovery<'_>) -> Option<String> {
     servers(recovery.node_list()).find_map(|id| {
         let doubts = &participant(recovery.memory(id))?.log.doubts;
         let is_old = |number: u32| usize::try_from(number).is_ok_and(|number| number < earlier);
-        let (txn, _) = doubts.iter().find(|(txn, _)| is_old(txn.0))?;
+        let (txn, _) = doubts.iter().find(|(txn, _)| is_old(txn.op().0))?;
         Some(format!("{} is still in doubt about {txn}", recovery.node_list().name(id)))
     })
 }

@@ -217,7 +217,8 @@ impl Suspicions {
         case.has_sent_pre_commit |= is_pre_commit;
         if case.plan.as_ref().is_some_and(|plan| plan.branch(to).is_some()) {
             // A message that has waited for the disk is younger than its timer.
-            let since = match (look.synced.is_empty(), is_pre_commit) {
+            let is_prompt = look.released.iter().all(|it| it.cause == look.event);
+            let since = match (is_prompt, is_pre_commit) {
                 (true, _) => look.at,
                 (false, true) => case.voted_at,
                 (false, false) => case.began_at,

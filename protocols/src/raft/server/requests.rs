@@ -8,7 +8,7 @@ use crate::kit::Answer;
 use crate::raft::config::{Profile, Reads};
 use crate::raft::facts::Fact;
 use crate::raft::message::Message;
-use crate::raft::mutants::{NO_DEDUPE, SILENT_DUPLICATE};
+use crate::raft::mutants::{NO_DEDUPE, REFUSES_AFTER_RESTART, SILENT_DUPLICATE};
 use crate::raft::roles::RaftRole;
 use crate::raft::state::{Entry, Payload};
 
@@ -34,6 +34,10 @@ impl Server {
                 return self.queue_request(request_id, operation);
             }
             let answer = Answer::Redirect(self.leader);
+            return out.send(client, Message::ClientReply { seq, answer });
+        }
+        if cx.mutant(REFUSES_AFTER_RESTART) && cx.incarnation() > 0 {
+            let answer = Answer::Refused("not ready");
             return out.send(client, Message::ClientReply { seq, answer });
         }
         if self.is_transferring() {

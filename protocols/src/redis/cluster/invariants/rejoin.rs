@@ -7,14 +7,16 @@ use sim_engine::{Delivery, Duration, Instant, InvariantInfo, NodeId, Recovery, V
 use super::clocks::{Clocks, LATE_PINGS, LATE_SNAPSHOT};
 use super::recovery::{Times, instability, views};
 use super::settling::{BORROWED_EPOCH, BorrowedEpochs, Condition};
+use super::strangers::subcommand;
 use super::{Findings, Step, member};
 use crate::kit::{liveness, too_slow};
+use crate::redis::admin::Admin;
 use crate::redis::cluster::node::{Member, count};
 use crate::redis::invariants::{slot, snapshot_time};
 use crate::redis::message::Message;
 use crate::redis::own_config::Extremes;
 use crate::redis::roles::servers;
-use crate::redis::state::cluster::SLOTS;
+use crate::redis::state::cluster::{ClusterCommand, SLOTS};
 use crate::redis::{MasterLink, RedisNode};
 
 pub(super) const MEMBERS_REJOIN: InvariantInfo = liveness(
@@ -32,6 +34,8 @@ pub(super) struct MembersRejoin {
     streams: Vec<Option<Stream>>,
     /// The last arrival of a request for a vote.
     election_at: Option<Instant>,
+    /// The nodes that were sent `CLUSTER REPLICATE`.
+    reassigned: Vec<NodeId>,
     clocks: Clocks,
 }
 
@@ -79,9 +83,18 @@ impl MembersRejoin {
             > Duration::ZERO
             && !node.server.master().is_some_and(MasterLink::is_up)
             && self.clocks.is_set_back(master, need, recovery);
-        let violation =
-            Violation::new(why, []).exempt_if(follows_crashed(master, recovery), SUB_REPLICA);
+        let is_cut_off = follows_crashed(master, recovery) || self.is_in_cycle(master, recovery);
+        let violation = Violation::new(why, []).exempt_if(is_cut_off, SUB_REPLICA);
         Some(violation.exempt_if(is_delayed, LATE_SNAPSHOT))
+    }
+
+    /// Returns `true` if a node and its master follow each other, and a command has told one of
+    /// them to. The other one can have followed an old claim meanwhile.
+    fn is_in_cycle(&self, node: NodeId, recovery: &Recovery<'_, RedisNode>) -> bool {
+        let master_of = |node: NodeId| member(recovery.memory(node))?.master();
+        let Some(other) = master_of(node) else { return false };
+        let is_commanded = self.reassigned.contains(&node) || self.reassigned.contains(&other);
+        is_commanded && master_of(other) == Some(node)
     }
 }
 
@@ -133,6 +146,12 @@ impl Condition for MembersRejoin {
     fn settling_time(recovery: &Recovery<'_, RedisNode>) -> Duration {
         let times = Times::of(recovery);
         times.gossip() + times.synchronization(snapshot_time(recovery))
+    }
+
+    fn commanded(&mut self, node: NodeId, command: &Admin) {
+        if let Some(ClusterCommand::Replicate(_)) = subcommand(command) {
+            self.reassigned.push(node);
+        }
     }
 
     fn look(&mut self, look: &Step<'_>) {

@@ -36,6 +36,8 @@ pub(super) trait Condition: Debug + Default {
 
     fn delivered(&mut self, _delivery: &Delivery<'_, RedisNode>) {}
 
+    fn commanded(&mut self, _node: NodeId, _command: &Admin) {}
+
     fn look(&mut self, _look: &Step<'_>) {}
 
     /// Returns why the condition can be false for a moment at the end of this recovery.
@@ -159,6 +161,7 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
 
     fn commanded(&mut self, at: Instant, node: NodeId, command: &Admin) {
         self.strangers.commanded(at, node, command);
+        self.condition.commanded(node, command);
     }
 
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
