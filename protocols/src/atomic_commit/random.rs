@@ -67,6 +67,7 @@ macro_rules! timely {
             ("config.vote_timeout", "60ms"),
             ("config.lock_timeout", "30ms"),
             ("config.doubt_timeout", "150ms"),
+            ("config.doubt_max", "1s"),
             ("config.rank_step", "60ms"),
             ("config.collect_timeout", "50ms"),
             ("network.delay", r#"{"uniform": {"min": "1ms", "max": "5ms"}}"#),

@@ -38,10 +38,9 @@ fn a_fact_is_demanded_only_of_enough_random_seeds() {
 #[test]
 fn clients_without_operations_fail_in_a_sample_of_any_size() {
     let folder = with_chaos();
-    for (scenario, invariant) in [
-        ("chaos.json", "linearizability"),
-        ("redis-replication-chaos", "acknowledged-writes-survive"),
-    ] {
+    for (scenario, invariant) in
+        [("chaos.json", "linearizability"), ("redis-replication-chaos", "requests-answered")]
+    {
         let words = format!("sweep {scenario} --seeds 2 --set workload=[]");
         assert_result(&folder, &words, 1, &format!("`{invariant}` was exercised in no seed"));
     }

@@ -184,10 +184,11 @@ impl<N: Node> Simulation<N> {
         let rng = spec.node_list.ids().map(|id| NodeRngs::new(id.number(), &rng_set)).collect();
         let nodes = || spec.node_list.iter().map(|(_, node_spec)| node_spec.place.as_deref());
         let stall = measure::stall(&spec.link, spec.topology.as_ref(), spec.disk);
+        let slowest = spec.topology.as_ref().map_or(spec.link, |it| it.slowest_link(spec.link));
         let rooms = spec.topology.map(|topology| Rooms::new(topology, nodes()));
         let mut simulation = Self {
             seed: spec.seed,
-            network: Network::new(spec.link, hosts.len(), &rng_set).between(rooms),
+            network: Network::new(spec.link, hosts.len(), &rng_set).between(rooms, slowest),
             connections: None,
             stalls: stalls::Stalls::default(),
             timers: Timers::new(spec.node_list.ids()),

@@ -78,6 +78,8 @@ struct MessageInfo {
 pub(crate) struct Network {
     /// The default link of the scenario.
     base: Link,
+    /// The same, or the longest path between two rooms if that is slower.
+    slowest: Link,
     /// The default link with the faults that apply to all links.
     usual: Link,
     /// Links changed by faults.
@@ -111,6 +113,7 @@ impl Network {
         let rng = (0..node_count).map(|node| rng_set.stream(RngPurpose::Network, node)).collect();
         let mut network = Self {
             base: usual,
+            slowest: usual,
             usual,
             changed: BTreeMap::new(),
             groups: Vec::new(),

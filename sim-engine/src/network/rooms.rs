@@ -141,7 +141,8 @@ pub(super) struct RoomRng(BTreeMap<NodeId, Rng>);
 
 impl Network {
     /// Adds rooms to the network.
-    pub(crate) fn between(mut self, rooms: Option<Rooms>) -> Self {
+    pub(crate) fn between(mut self, rooms: Option<Rooms>, slowest: Link) -> Self {
+        self.slowest = slowest;
         self.rooms = rooms.map(Box::new);
         self.update_flags();
         self

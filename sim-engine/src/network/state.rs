@@ -52,7 +52,7 @@ impl Network {
 
 impl Links for Network {
     fn usual_link(&self) -> &Link {
-        &self.base
+        &self.slowest
     }
 
     fn is_as_usual(&self, from: NodeId, to: NodeId) -> bool {

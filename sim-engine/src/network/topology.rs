@@ -134,6 +134,15 @@ impl Topology {
         paths.map(|links| links.into_iter().fold(Duration::ZERO, add)).max().unwrap_or_default()
     }
 
+    /// The link within a room, with the delay of the longest path between rooms if that is longer.
+    pub(crate) fn slowest_link(&self, within: crate::Link) -> crate::Link {
+        let longest = self.longest_path(|delay| delay.longest());
+        if longest <= within.delay.longest() {
+            return within;
+        }
+        crate::Link { delay: Delay::Uniform { min: Duration::ZERO, max: longest }, ..within }
+    }
+
     /// Returns the groups of rooms that can reach each other, in the order of the scenario file.
     pub fn components(&self) -> Vec<Vec<u16>> {
         self.islands_along(&self.routes)

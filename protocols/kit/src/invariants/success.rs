@@ -9,6 +9,7 @@ use sim_engine::{
     Recovery, Violation,
 };
 
+use super::progress::round_trip;
 use super::recovery::{Recovers, RecoveryWatch, check_waits};
 
 /// The description of [`OperationsSucceed`].
@@ -22,6 +23,8 @@ pub const OPERATIONS_SUCCEED: InvariantInfo = InvariantInfo {
 
 /// The first operation of a client can still meet a connection that a fault has broken.
 const ATTEMPTS_MIN: usize = 2;
+/// An operation can wait behind others, and for a redirect or a new connection.
+const ROUND_TRIPS_MAX: u64 = 4;
 
 /// At the end of a recovery, the last reads and the last updates of each key have not all failed.
 ///
@@ -30,13 +33,15 @@ const ATTEMPTS_MIN: usize = 2;
 #[derive(Clone, Debug)]
 pub struct OperationsSucceed<N> {
     watch: RecoveryWatch,
+    /// Why the operations of the last recovery allow no verdict.
+    suspension: Option<String>,
     exercised: u64,
     node: PhantomData<N>,
 }
 
 impl<N> Default for OperationsSucceed<N> {
     fn default() -> Self {
-        Self { watch: RecoveryWatch::default(), exercised: 0, node: PhantomData }
+        Self { watch: RecoveryWatch::default(), suspension: None, exercised: 0, node: PhantomData }
     }
 }
 
@@ -53,12 +58,14 @@ struct Class {
 struct Attempts<'h> {
     /// Those without success since the last one that succeeded.
     failed: Vec<&'h OperationRecord>,
+    has_success: bool,
     /// Whether one has succeeded after the system had to be back.
     has_late_success: bool,
 }
 
 fn attempts<'h, N: Recovers>(recovery: &Recovery<'h, N>) -> BTreeMap<Class, Attempts<'h>> {
     let settled = recovery.window.since + N::settling_time(recovery);
+    let patience = round_trip(recovery).times(ROUND_TRIPS_MAX);
     let operations = &recovery.history.operations;
     let first = operations.partition_point(|record| record.invoked_at < recovery.window.since);
     let mut classes: BTreeMap<Class, Attempts<'h>> = BTreeMap::new();
@@ -66,6 +73,8 @@ fn attempts<'h, N: Recovers>(recovery: &Recovery<'h, N>) -> BTreeMap<Class, Atte
         let Some(ended) = &record.ended else { continue };
         let has_succeeded = match ended.ending {
             Ending::Ok(_) => true,
+            // Its client has not waited for as long as an operation can take.
+            Ending::Unknown(_) if ended.at.since(record.invoked_at) < patience => continue,
             Ending::Failed(reason) | Ending::Unknown(reason) => {
                 if N::may_fail(recovery, record, reason) {
                     continue;
@@ -78,6 +87,7 @@ fn attempts<'h, N: Recovers>(recovery: &Recovery<'h, N>) -> BTreeMap<Class, Atte
             let attempts = classes.entry(Class { is_update, key }).or_default();
             if has_succeeded {
                 attempts.failed.clear();
+                attempts.has_success = true;
                 attempts.has_late_success |= ended.at >= settled;
             } else {
                 attempts.failed.push(record);
@@ -87,13 +97,19 @@ fn attempts<'h, N: Recovers>(recovery: &Recovery<'h, N>) -> BTreeMap<Class, Atte
     classes
 }
 
+impl Class {
+    fn words(self) -> String {
+        let kind = if self.is_update { "updates" } else { "reads" };
+        self.key.map_or_else(|| kind.to_owned(), |key| format!("{kind} of {key}"))
+    }
+}
+
 fn violation<N: Recovers>(
     recovery: &Recovery<'_, N>,
     class: Class,
     failed: &[&OperationRecord],
 ) -> Violation {
-    let kind = if class.is_update { "updates" } else { "reads" };
-    let subject = class.key.map_or_else(|| kind.to_owned(), |key| format!("{kind} of {key}"));
+    let subject = class.words();
     let last = failed.last().and_then(|record| record.ended.as_ref());
     let reason = match last.map(|ended| &ended.ending) {
         Some(Ending::Failed(reason) | Ending::Unknown(reason)) => reason,
@@ -118,26 +134,42 @@ impl<N: Recovers> Invariant<N> for OperationsSucceed<N> {
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, N>) -> Result<(), Violation> {
+        self.suspension = None;
         if !self.watch.is_due(recovery) || check_waits(recovery).is_err() {
             return Ok(());
         }
+        if recovery.usual_link().loss > 0 {
+            self.suspension = Some("the network loses messages at all times".to_owned());
+            return Ok(());
+        }
         let settled = recovery.window.since + N::settling_time(recovery);
+        let mut exercised = 0;
         for (class, attempts) in attempts(recovery) {
             if attempts.has_late_success {
-                self.exercised += 1;
+                exercised += 1;
                 continue;
             }
-            let is_late = attempts.failed.last().is_some_and(|last| last.invoked_at >= settled);
-            if is_late && attempts.failed.len() >= ATTEMPTS_MIN {
+            if attempts.failed.len() < ATTEMPTS_MIN {
+                continue;
+            }
+            if attempts.failed.last().is_some_and(|last| last.invoked_at >= settled) {
                 self.exercised += 1;
                 return Err(violation(recovery, class, &attempts.failed));
             }
+            if !attempts.has_success {
+                let subject = class.words();
+                let why = format!("no {subject} have succeeded, but none began late enough");
+                self.suspension = Some(why);
+            }
+        }
+        if self.suspension.is_none() {
+            self.exercised += exercised;
         }
         Ok(())
     }
 
     fn suspension_reason(&self) -> Option<&str> {
-        self.watch.suspension_reason()
+        self.suspension.as_deref().or_else(|| self.watch.suspension_reason())
     }
 
     fn exercised(&self) -> u64 {

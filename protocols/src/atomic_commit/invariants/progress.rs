@@ -1,6 +1,6 @@
 //! When transactions must commit after a recovery.
 
-use sim_engine::{Duration, NodeId, Operation, OperationRecord, Phase};
+use sim_engine::{Duration, Ending, NodeId, Operation, OperationRecord, Phase};
 
 use super::participant;
 use crate::atomic_commit::config::Phases;
@@ -18,8 +18,11 @@ fn transaction_time(recovery: &Recovery<'_>) -> Duration {
     round_trip(recovery).times(rounds)
 }
 
-/// The timeouts that can abort a transaction without any fault.
+/// Returns why a timeout can abort a transaction without any fault.
 fn short_timeout(recovery: &Recovery<'_>) -> Option<String> {
+    if recovery.usual_link().loss > 0 {
+        return Some("the network loses messages at all times".to_owned());
+    }
     let config = recovery.config();
     let vote = round_trip(recovery);
     let doubt = match config.phases {
@@ -51,6 +54,12 @@ fn old_doubt(recovery: &Recovery<'_>) -> Option<String> {
     })
 }
 
+/// Only a command makes a participant vote no on all updates.
+fn read_only(recovery: &Recovery<'_>, id: NodeId) -> Option<String> {
+    let is_read_only = participant(recovery.memory(id))?.read_only;
+    is_read_only.then(|| format!("{} is read-only", recovery.node_list().name(id)))
+}
+
 /// Returns `true` if another transaction can have held the lock of one of its keys.
 fn has_rival(recovery: &Recovery<'_>, record: &OperationRecord) -> bool {
     let end = |it: &OperationRecord| it.ended.as_ref().map_or(recovery.at, |ended| ended.at);
@@ -61,7 +70,10 @@ fn has_rival(recovery: &Recovery<'_>, record: &OperationRecord) -> bool {
     };
     recovery.history.operations.iter().any(|other| {
         let overlaps = other.invoked_at <= end(record) && record.invoked_at <= end(other) + release;
-        overlaps && other.invoked != record.invoked && shares_key(other)
+        // Transactions that only keep each other from committing are no excuse.
+        let is_aborted =
+            other.ended.as_ref().is_some_and(|it| matches!(it.ending, Ending::Failed(_)));
+        overlaps && !is_aborted && other.invoked != record.invoked && shares_key(other)
     })
 }
 
@@ -94,6 +106,7 @@ impl RecoveringService for Server {
         impairment(recovery, &all)
             .or_else(|| short_timeout(recovery))
             .or_else(|| old_doubt(recovery))
+            .or_else(|| all.iter().find_map(|id| read_only(recovery, *id)))
     }
 
     fn may_fail(recovery: &Recovery<'_>, record: &OperationRecord, _: &str) -> bool {

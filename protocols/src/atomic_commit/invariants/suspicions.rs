@@ -376,8 +376,8 @@ impl Case {
         }
     }
 
-    /// The known limit of a participant that decides by its timeout. There is none if it has decided
-    /// before, or if a coordinator that is up has kept its decision from it.
+    /// The known limit of a participant that decides by its timeout. There is none if it has
+    /// decided before, or if a coordinator that is up has kept its decision from it.
     fn limit_of_timeout(
         &self,
         node: NodeId,

@@ -1,10 +1,10 @@
 //! The conditions under which Raft makes progress after a recovery (section 5.4.3 of the paper: "as
 //! long as the system satisfies the timing requirement").
 
-use sim_engine::{Duration, Ending, NodeId, OperationRecord, Phase};
+use sim_engine::{Duration, NodeId, Phase};
 
 use super::timing::Timing;
-use crate::kit::{RecoveringService, impairment, round_trip, too_slow, with_clients};
+use crate::kit::{RecoveringService, impairment, too_slow, with_clients};
 use crate::raft::RaftNode;
 use crate::raft::config::Profile;
 use crate::raft::server::Server;
@@ -54,14 +54,6 @@ impl RecoveringService for Server {
         unstable_leader(recovery)
             .or_else(|| Some(Timing::of(recovery).obstacle_to_clients()?.why))
             .or_else(|| lagging_majority(recovery))
-    }
-
-    /// An impatient client can give up while its command waits behind others, or for a snapshot.
-    fn may_fail(recovery: &Recovery<'_>, record: &OperationRecord, _: &str) -> bool {
-        let ending = record.ended.as_ref().map(|ended| &ended.ending);
-        let has_given_up = matches!(ending, Some(Ending::Unknown(_)));
-        let is_impatient = recovery.config().client_give_up < round_trip(recovery).times(4);
-        record.operation.has_condition() || has_given_up && is_impatient
     }
 }
 

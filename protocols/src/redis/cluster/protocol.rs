@@ -46,17 +46,28 @@ const SYNCED: Strict = Strict::under(&[
     ("disk.sync", r#"{"uniform": {"min": "1ms", "max": "30ms"}}"#),
 ]);
 
+/// Drawn commands go to several replicas at once, or come so fast that a node wins again with the
+/// votes of its last election. Both are known limits.
+const FAILOVERS: (&str, &str) = (
+    "steps",
+    r#"[{"at": "1s", "may_miss": true, "repeat": {"every": "6s", "times": 3},
+         "do": {"admin": {"node": "a follower", "command": "CLUSTER FAILOVER"}}}]"#,
+);
+const FAST_NETWORK: (&str, &str) =
+    ("network.delay", r#"{"uniform": {"min": "1ms", "max": "20ms"}}"#);
+const FAST_DISK: (&str, &str) = ("disk.sync", r#"{"uniform": {"min": "0s", "max": "5ms"}}"#);
+
 /// A master waits until its replica has all writes. Duplicates do not reach a process.
-const COORDINATED: Strict = Strict::under(&["duplicate"]).with_fields(&[
-    // Drawn commands go to several replicas at once, or come so fast that a node wins again with
-    // the votes of its last election. Both are known limits.
-    (
-        "steps",
-        r#"[{"at": "1s", "may_miss": true, "repeat": {"every": "6s", "times": 3},
-             "do": {"admin": {"node": "a follower", "command": "CLUSTER FAILOVER"}}}]"#,
-    ),
-    ("network.delay", r#"{"uniform": {"min": "1ms", "max": "20ms"}}"#),
-    ("disk.sync", r#"{"uniform": {"min": "0s", "max": "5ms"}}"#),
+const COORDINATED: Strict =
+    Strict::under(&["duplicate"]).with_fields(&[FAILOVERS, FAST_NETWORK, FAST_DISK]);
+
+/// The same, while replies wait for the disk.
+const COORDINATED_WITH_LOG: Strict = COORDINATED.with_fields(&[
+    FAILOVERS,
+    FAST_NETWORK,
+    FAST_DISK,
+    ("config.appendonly", "true"),
+    ("config.appendfsync", "always"),
 ]);
 
 /// Slots on several masters, with gossip and automatic failover.
@@ -83,7 +94,7 @@ impl Protocol for RedisCluster {
     const COMMANDS: &'static [&'static str] =
         &[r#"{"cli": "CLUSTER FAILOVER"}"#, r#"{"cli": "CLUSTER FAILOVER FORCE"}"#];
     const INCIDENTS: &'static [&'static str] = random::CLUSTER_INCIDENTS;
-    const STRICT: &'static [Strict] = &[SYNCED, COORDINATED];
+    const STRICT: &'static [Strict] = &[SYNCED, COORDINATED, COORDINATED_WITH_LOG];
     const SPELLINGS: sim_engine::Spellings = crate::redis::spellings::REDIS;
     const KEEPS_ADDRESSES: bool = true;
 

@@ -95,11 +95,15 @@ fn impatience(recovery: &Recovered<'_>, client: &ClientSettings) -> Option<Strin
 
 /// Returns why the roles that commands have assigned allow no writes at a server or its master.
 fn lack_of_servers(recovery: &Recovered<'_>, node: NodeId) -> Option<String> {
+    let name = recovery.node_list().name(node);
+    let too_few = || format!("{name} has fewer replicas than its writes require");
+    if to_u64(servers(recovery.node_list()).count()) <= u64::from(replicas_needed(recovery, node)) {
+        return Some(too_few());
+    }
     // A failover that has begun before the recovery can still change the roles.
     if recovery.phase != Phase::Ends {
         return None;
     }
-    let name = recovery.node_list().name(node);
     let own = server(recovery.memory(node))?;
     if own.hold() == Some(Hold::Script) {
         return Some(format!("{name} runs a script without an end"));
@@ -113,5 +117,5 @@ fn lack_of_servers(recovery: &Recovered<'_>, node: NodeId) -> Option<String> {
     };
     let replicas = to_u64(servers(recovery.node_list()).filter(follows).count());
     let is_short = own.master().is_none() && replicas < u64::from(replicas_needed(recovery, node));
-    is_short.then(|| format!("{name} has fewer replicas than its writes require"))
+    is_short.then(too_few)
 }

@@ -20,7 +20,7 @@ const MIN_AGE: Duration = Duration::secs(15);
 /// The maximum age of the last valid reply of a replica that is promoted.
 const REPLY_AGE: Duration = Duration::secs(5);
 /// Without replies, no more commands are sent after this number.
-const PENDING_MAX: u32 = 100;
+pub(super) const PENDING_MAX: u32 = 100;
 
 /// The numbers of commands on a connection. A reply has the number of its command.
 pub(super) mod number {

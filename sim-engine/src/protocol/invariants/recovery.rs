@@ -91,7 +91,8 @@ impl<'a, N: Node> Recovery<'a, N> {
         self.config
     }
 
-    /// Returns the properties of a link without faults.
+    /// Returns the properties of a link without faults. With rooms, its delay covers the longest
+    /// path.
     pub fn usual_link(&self) -> &'a Link {
         self.links.usual_link()
     }

@@ -3,7 +3,7 @@
 use sim_engine::{Look, Released};
 
 use super::{AcknowledgedWrites, slot};
-use crate::redis::cluster::ClusterFact;
+use crate::redis::facts::ClusterFact;
 use crate::redis::server::Server;
 use crate::redis::{Fact, RedisNode};
 

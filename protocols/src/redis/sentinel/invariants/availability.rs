@@ -16,6 +16,7 @@ use crate::redis::events::{FAILOVERS, OPINIONS, SentinelEvent};
 use crate::redis::facts::Fact;
 use crate::redis::invariants::server;
 use crate::redis::roles::sentinels;
+use crate::redis::sentinel::link::PENDING_MAX;
 use crate::redis::sentinel::{Phase, Sentinel};
 use crate::redis::state::SubjectKind;
 use crate::vec_map::VecMap;
@@ -25,6 +26,9 @@ const PATIENCE: Duration = Duration::secs(4);
 
 const MOVED: &str = "a master with a new address stays down if no replica may be promoted (Redis, \
                      sentinel.c, sentinelSelectSlave)";
+
+const BACKLOG: &str = "a Sentinel with 100 commands without a reply sends no ping, and so misses \
+                       a failure (Redis, sentinel.c, sentinelSendPeriodicCommands)";
 
 const TOO_OLD: &str = "a master that is lost during other faults is not replaced if these leave no \
                        replica that may be promoted (Redis, sentinel.c, sentinelSelectSlave)";
@@ -181,6 +185,14 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         }
         if self.left_out.contains(&sentinel.master().node) && self.lacks_replica {
             return Err(violation.exempt_if(true, TOO_OLD));
+        }
+        // `silence-is-noticed` compares that number with the commands that were sent.
+        let is_blind = |other: &Sentinel| {
+            !other.master().is_down() && other.master().link.pending() >= u64::from(PENDING_MAX)
+        };
+        let blind = running().filter(|(_, other)| is_blind(other)).count();
+        if blind > 0 && running().count() - blind < votes_needed(sentinel, &config(sentinel)) {
+            return Err(violation.exempt_if(true, BACKLOG));
         }
         // Such a leader still monitors the old master, so it neither agrees nor votes.
         let is_stuck = |other: &Sentinel| {

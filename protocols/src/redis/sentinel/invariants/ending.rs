@@ -17,8 +17,8 @@ use crate::redis::sentinel::Phase;
 pub(super) const FAILOVERS_END: InvariantInfo = InvariantInfo {
     name: "failovers-end",
     kind: InvariantKind::Liveness,
-    statement: "outside TILT, no phase of an election or a failover outlasts failover-timeout, \
-                unless the promoted replica is silent",
+    statement: "a Sentinel whose clock has never been wrong ends a failover within 2 s and one \
+                failover-timeout for each phase, unless the promoted replica is silent",
     short: "elections and failovers end",
 };
 

@@ -19,8 +19,8 @@ use crate::redis::roles::RedisRole;
 pub(super) const SILENCE_IS_NOTICED: InvariantInfo = InvariantInfo {
     name: "silence-is-noticed",
     kind: InvariantKind::Liveness,
-    statement: "outside TILT, a Sentinel considers an instance down if it has received no valid \
-                reply from it for down-after and 4 s",
+    statement: "outside TILT, a Sentinel whose clock has never been wrong considers an instance \
+                down if it has received no valid reply from it for down-after and 4 s",
     short: "a silent instance becomes SDOWN",
 };
 

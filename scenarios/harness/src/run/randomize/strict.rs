@@ -19,6 +19,9 @@ pub(super) fn of_seed(scenario: &Scenario, entry: &Entry, seed: u64) -> Vec<&'st
         return Vec::new();
     }
     let is_possible = |strict: &&Strict| {
+        if strict.faults.is_some() && has_lasting_conditions(scenario.value()) {
+            return false;
+        }
         let paths = strict.fields.iter().map(|(path, _)| *path);
         let mut settings = paths.filter_map(|path| path.strip_prefix("config."));
         !settings.any(|setting| is_set_by_node(scenario.value(), setting))
@@ -27,6 +30,11 @@ pub(super) fn of_seed(scenario: &Scenario, entry: &Entry, seed: u64) -> Vec<&'st
     let turn = (seed / PERIOD).checked_rem(protocols_kit::to_u64(all.len())).unwrap_or(0);
     all.rotate_left(usize::try_from(turn).unwrap_or(0));
     all
+}
+
+/// True if the file loses messages or has rooms. No choice of faults makes its network timely.
+fn has_lasting_conditions(file: &Value) -> bool {
+    !file["network"]["loss"].is_null() || !file["topology"].is_null()
 }
 
 /// True if a node has its own value of a setting, which would take precedence over the strict one.
