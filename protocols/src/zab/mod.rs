@@ -177,7 +177,9 @@ impl Protocol for Zab {
     const RECORDED: &'static [Recorded] = &[recorded::ZOOKEEPER];
     const SPELLINGS: sim_engine::Spellings = config::SPELLINGS;
     const SETTINGS: &'static [Setting] = ZabConfig::SETTINGS;
-    const STRICT: &'static [sim_engine::Strict] = &[sim_engine::Strict::ANY_FAULT];
+    /// Any fault that deposes leaders can leave a server with a later epoch than the next one.
+    const STRICT: &'static [sim_engine::Strict] =
+        &[sim_engine::Strict::under(&["duplicate", "clock-offset", "clock-step"])];
 
     fn invariants() -> Vec<Box<dyn Invariant<ZabNode>>> {
         invariants::all()

@@ -1,6 +1,6 @@
 //! When transactions must commit after a recovery.
 
-use sim_engine::{Duration, Ending, NodeId, Operation, OperationRecord, Phase};
+use sim_engine::{Duration, Ending, Key, NodeId, Operation, OperationRecord, Phase};
 
 use super::participant;
 use crate::atomic_commit::config::Phases;
@@ -68,13 +68,25 @@ fn has_rival(recovery: &Recovery<'_>, record: &OperationRecord) -> bool {
     let shares_key = |other: &OperationRecord| {
         other.operation.keys().any(|key| record.operation.keys().any(|own| own == key))
     };
-    recovery.history.operations.iter().any(|other| {
+    let operations = &recovery.history.operations;
+    let is_aborted = |other: &OperationRecord| {
+        other.ended.as_ref().is_some_and(|ended| matches!(ended.ending, Ending::Failed(_)))
+    };
+    // Transactions that all abort on a leaked lock overlap, too. They are each other's cause only
+    // if their keys have been free, or if a vote has no time to wait for a lock.
+    let was_free = |key: Key| {
+        let mut late = operations.iter().filter(|it| it.invoked_at >= recovery.window.since);
+        late.any(|it| {
+            let is_ok = it.ended.as_ref().is_some_and(|end| matches!(end.ending, Ending::Ok(_)));
+            is_ok && it.operation.keys().any(|own| own == key)
+        })
+    };
+    let is_hurried = recovery.config().vote_timeout < release.times(2);
+    let mut rivals = operations.iter().filter(|other| {
         let overlaps = other.invoked_at <= end(record) && record.invoked_at <= end(other) + release;
-        // Transactions that only keep each other from committing are no excuse.
-        let is_aborted =
-            other.ended.as_ref().is_some_and(|it| matches!(it.ending, Ending::Failed(_)));
-        overlaps && !is_aborted && other.invoked != record.invoked && shares_key(other)
-    })
+        overlaps && other.invoked != record.invoked && shares_key(other)
+    });
+    rivals.any(|other| !is_aborted(other) || is_hurried || record.operation.keys().all(was_free))
 }
 
 /// Returns `true` if the account can have had less than the amount at the time of a transfer.

@@ -26,7 +26,8 @@ const SETTINGS: [Setting; RedisConfig::SETTINGS.len()] = {
     all
 };
 
-/// Each write is on disk before its reply, and no replica replaces its master.
+/// Each write is on disk before its reply, and no replica replaces its master. It is calm: a
+/// master that stays down keeps the writes that its replicas lack.
 const SYNCED: Strict = Strict::under(&[
     "crash",
     "kill-process",
@@ -44,7 +45,8 @@ const SYNCED: Strict = Strict::under(&[
     ("config.cluster.replica_no_failover", "true"),
     // On a slower disk, replies wait for it until nodes suspect each other.
     ("disk.sync", r#"{"uniform": {"min": "1ms", "max": "30ms"}}"#),
-]);
+])
+.calm();
 
 /// Drawn commands go to several replicas at once, or come so fast that a node wins again with the
 /// votes of its last election. Both are known limits.

@@ -1,7 +1,7 @@
 //! When clients must be served again: the requirements of `requests-answered` and
 //! `operations-succeed`.
 
-use sim_engine::{Duration, NodeId, OperationRecord, Phase, Recovery};
+use sim_engine::{Duration, Ending, NodeId, OperationRecord, Phase, Recovery};
 
 use super::catch_up::{level_of, time_to_reach_master};
 use super::{ReplicasCatchUp, server};
@@ -45,7 +45,16 @@ impl RecoveringService for Instance {
         }
     }
 
-    fn may_fail(recovery: &Recovered<'_>, _: &OperationRecord, reason: &str) -> bool {
+    fn may_fail(recovery: &Recovered<'_>, record: &OperationRecord, reason: &str) -> bool {
+        // A client of a cluster dials any node that it knows, also one that stays down.
+        let ending = record.ended.as_ref().map(|ended| &ended.ending);
+        let has_lost_node = servers(recovery.node_list()).any(|node| !recovery.is_up(node));
+        if recovery.config().cluster.enabled
+            && has_lost_node
+            && matches!(ending, Some(Ending::Unknown(_)))
+        {
+            return true;
+        }
         // `replicas-catch-up` limits the time without a master, and the data can refuse `INCR`.
         REFUSALS.contains(&reason)
             || reason == Refusal::MasterDown.text()

@@ -10,6 +10,7 @@ mod outages;
 mod redis;
 mod servers;
 mod stores;
+mod success;
 mod times;
 mod total_loss;
 mod zookeeper;
