@@ -1,12 +1,13 @@
 //! What `min-replicas-to-write` guarantees.
 
-use sim_engine::{Delivery, Duration, Instant, Invariant, Look, NodeId, Reads, Violation};
+use sim_engine::{Delivery, Duration, Effect, Instant, Invariant, Look, NodeId, Reads, Violation};
 
 use super::{own_config, slot, stepped};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::message::Message;
-use crate::redis::roles::RedisRole;
+use crate::redis::roles::{Port, RedisRole};
+use crate::redis::server::Replica;
 use crate::redis::state::Reply;
 use crate::vec_map::VecMap;
 
@@ -94,8 +95,13 @@ impl Invariant<RedisNode> for BoundedLag {
         }
         self.exercised += 1;
         let now = look.machine(look.node).time_of_day;
-        let connected = server.replicas().iter();
-        let contacts = connected.filter_map(|replica| activity.contacts.get(&replica.node()));
+        // The write itself can overflow the buffer of a replica, which is then dropped.
+        let dropped = look.released.iter().filter_map(|released| match released.effect {
+            Effect::Close(link) if link.port == Port::Replication => Some(link.peer),
+            _ => None,
+        });
+        let connected = server.replicas().iter().map(Replica::node).chain(dropped);
+        let contacts = connected.filter_map(|replica| activity.contacts.get(&replica));
         // On a slow CPU, the next count waits behind earlier input.
         let backlog = machine.waiting_since().map_or(Duration::ZERO, |at| look.at.since(at));
         let recent = contacts.filter(|contact| now.since(**contact) <= limit + backlog);

@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 use crate::folder::{Folder, assert_result};
 
 fn folder_with(name: &str, change: impl FnOnce(&mut Value)) -> Folder {
-    let mut file = Scenario::load(name).unwrap().value().clone();
-    file.as_object_mut().unwrap().remove("variants");
+    let mut file = Scenario::load(name).expect("it is in the catalog").value().clone();
+    file.as_object_mut().expect("a file is an object").remove("variants");
     change(&mut file);
     let folder = Folder::new("verdicts-success");
     folder.file("s.json", &file.to_string());

@@ -33,6 +33,9 @@ impl Draw<'_> {
         }
         let kind = group["role"].as_object()?.keys().next().filter(|_| self.is(PERCENT))?;
         let setting = self.pick(self.entry.settings)?;
+        if self.has_varied_member(setting.name) {
+            return None;
+        }
         let text = self.pick(setting.values)?;
         let value = serde_json::from_str(text).unwrap_or_else(|_| json!(text));
         self.change(format!("{path}.role.{kind}.config.{}", setting.name), value);
