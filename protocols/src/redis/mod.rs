@@ -86,7 +86,8 @@ use std::sync::Arc;
 
 use sim_engine::{
     ClientCommand, DiskSpec, Duration, Invariant, InvariantInfo, Key, LedShards, Lexicon, Link,
-    Meaning, MutantInfo, NodeList, NodeView, Operation, Protocol, Recorded, SetupError, Standing,
+    Meaning, MutantInfo, NodeList, NodeView, Operation, OperationRecord, Protocol, Recorded,
+    Recovery, SetupError, Standing,
 };
 
 use self::own_config::Extremes;
@@ -223,6 +224,35 @@ impl Service for Instance {
 /// Replication without automatic failover.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RedisReplication;
+
+impl kit::RecoveringService for Instance {
+    fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
+        // The requirements of a cluster depend on commands, so its invariants check them.
+        if recovery.config().cluster.enabled {
+            None
+        } else {
+            invariants::service::suspension(recovery)
+        }
+    }
+
+    fn settling_time(recovery: &Recovery<'_, RedisNode>) -> Duration {
+        if recovery.config().cluster.enabled {
+            cluster::invariants::settling_time(recovery)
+        } else {
+            invariants::service::settling_time(recovery)
+        }
+    }
+
+    fn may_fail(
+        recovery: &Recovery<'_, RedisNode>,
+        record: &OperationRecord,
+        reason: &str,
+    ) -> bool {
+        let is_cluster = recovery.config().cluster.enabled;
+        invariants::service::may_refuse(reason)
+            || is_cluster && cluster::invariants::may_fail(recovery, record, reason)
+    }
+}
 
 crate::compiled::compile!(RedisReplication, RedisSentinel, RedisCluster);
 

@@ -6,7 +6,7 @@ use petgraph::algo::dijkstra;
 use petgraph::graphmap::UnGraphMap;
 use petgraph::visit::EdgeFiltered;
 
-use crate::conditions::Delay;
+use crate::conditions::{Delay, Link};
 use crate::time::Duration;
 
 /// A room. Messages between nodes in the same room use no room link.
@@ -135,12 +135,12 @@ impl Topology {
     }
 
     /// The link within a room, with the delay of the longest path between rooms if that is longer.
-    pub(crate) fn slowest_link(&self, within: crate::Link) -> crate::Link {
+    pub(crate) fn slowest_link(&self, within: Link) -> Link {
         let longest = self.longest_path(|delay| delay.longest());
         if longest <= within.delay.longest() {
             return within;
         }
-        crate::Link { delay: Delay::Uniform { min: Duration::ZERO, max: longest }, ..within }
+        Link { delay: Delay::Uniform { min: Duration::ZERO, max: longest }, ..within }
     }
 
     /// Returns the groups of rooms that can reach each other, in the order of the scenario file.

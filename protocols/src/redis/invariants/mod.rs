@@ -15,7 +15,7 @@ mod moves;
 mod offsets;
 mod prefix;
 mod self_reported;
-mod service;
+pub(super) mod service;
 mod synchronization;
 mod wait;
 

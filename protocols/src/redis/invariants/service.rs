@@ -1,66 +1,45 @@
 //! When clients must be served again: the requirements of `requests-answered` and
 //! `operations-succeed`.
 
-use sim_engine::{Duration, Ending, NodeId, OperationRecord, Phase, Recovery};
+use sim_engine::{Duration, NodeId, Phase, Recovery};
 
 use super::catch_up::{level_of, time_to_reach_master};
 use super::{ReplicasCatchUp, server};
 use crate::kit::{
-    RecoveringService, RecoveryInvariant, connection_fault, reply_limit, to_u64, too_slow,
-    with_clients,
+    RecoveryInvariant, connection_fault, reply_limit, to_u64, too_slow, with_clients,
 };
+use crate::redis::RedisNode;
 use crate::redis::client::REFUSALS;
-use crate::redis::cluster::invariants::{may_refuse, settling_time};
 use crate::redis::config::RedisConfig;
 use crate::redis::roles::{ClientSettings, RedisRole, servers};
 use crate::redis::server::{Hold, MasterLink, Server};
 use crate::redis::state::Refusal;
-use crate::redis::{Instance, RedisNode};
 
 type Recovered<'a> = Recovery<'a, RedisNode>;
 
-/// Sentinel and Cluster need the time and the requirements of their failovers in addition.
-impl RecoveringService for Instance {
-    fn suspension(recovery: &Recovered<'_>) -> Option<String> {
-        // `InCluster` has the requirements of a cluster.
-        if recovery.config().cluster.enabled {
-            return None;
-        }
-        let all: Vec<NodeId> = servers(recovery.node_list()).collect();
-        ReplicasCatchUp::suspension(recovery)
-            .or_else(|| connection_fault(recovery, &with_clients(recovery, &all)))
-            .or_else(|| clients(recovery).find_map(|client| impatience(recovery, client)))
-            .or_else(|| all.iter().find_map(|node| lack_of_servers(recovery, *node)))
-    }
+/// Sentinel needs the requirements of its failovers in addition.
+pub(in crate::redis) fn suspension(recovery: &Recovered<'_>) -> Option<String> {
+    let all: Vec<NodeId> = servers(recovery.node_list()).collect();
+    ReplicasCatchUp::suspension(recovery)
+        .or_else(|| connection_fault(recovery, &with_clients(recovery, &all)))
+        .or_else(|| clients(recovery).find_map(|client| impatience(recovery, client)))
+        .or_else(|| all.iter().find_map(|node| lack_of_servers(recovery, *node)))
+}
 
-    fn settling_time(recovery: &Recovered<'_>) -> Duration {
-        if recovery.config().cluster.enabled {
-            return settling_time(recovery);
-        }
-        let needs_replicas = |node: NodeId| replicas_needed(recovery, node) > 0;
-        if servers(recovery.node_list()).any(needs_replicas) {
-            reply_limit(recovery).max(time_to_reach_master(recovery))
-        } else {
-            reply_limit(recovery)
-        }
+pub(in crate::redis) fn settling_time(recovery: &Recovered<'_>) -> Duration {
+    let needs_replicas = |node: NodeId| replicas_needed(recovery, node) > 0;
+    if servers(recovery.node_list()).any(needs_replicas) {
+        reply_limit(recovery).max(time_to_reach_master(recovery))
+    } else {
+        reply_limit(recovery)
     }
+}
 
-    fn may_fail(recovery: &Recovered<'_>, record: &OperationRecord, reason: &str) -> bool {
-        // A client of a cluster dials any node that it knows, also one that stays down.
-        let ending = record.ended.as_ref().map(|ended| &ended.ending);
-        let has_lost_node = servers(recovery.node_list()).any(|node| !recovery.is_up(node));
-        if recovery.config().cluster.enabled
-            && has_lost_node
-            && matches!(ending, Some(Ending::Unknown(_)))
-        {
-            return true;
-        }
-        // `replicas-catch-up` limits the time without a master, and the data can refuse `INCR`.
-        REFUSALS.contains(&reason)
-            || reason == Refusal::MasterDown.text()
-            || reason.starts_with("ERR value is not an integer")
-            || recovery.config().cluster.enabled && may_refuse(recovery, reason)
-    }
+/// `replicas-catch-up` limits the time without a master, and the data can refuse `INCR`.
+pub(in crate::redis) fn may_refuse(reason: &str) -> bool {
+    REFUSALS.contains(&reason)
+        || reason == Refusal::MasterDown.text()
+        || reason.starts_with("ERR value is not an integer")
 }
 
 fn clients<'a>(recovery: &Recovered<'a>) -> impl Iterator<Item = &'a ClientSettings> + use<'a> {

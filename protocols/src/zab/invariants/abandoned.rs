@@ -15,7 +15,7 @@ use crate::zab::message::Message;
 use crate::zab::state::Session;
 use crate::zab::topics::ROLES;
 
-/// The ticks until a follower has reported a sign of life, and the leader has rounded the expiry up.
+/// The ticks until a follower has reported a sign of life, and for the rounding of the expiry.
 const TICKS_OF_SLACK: u64 = 2;
 
 #[derive(Debug, Default)]

@@ -20,7 +20,7 @@ mod strangers;
 mod votes;
 
 pub(super) use recovery::recovery_time;
-pub(in crate::redis) use service::{may_refuse, settling_time};
+pub(in crate::redis) use service::{may_fail, settling_time};
 
 use sim_engine::{EventId, Invariant, InvariantInfo, Look, Violation};
 

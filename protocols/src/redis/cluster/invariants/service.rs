@@ -1,6 +1,9 @@
 //! The conditions under which a cluster serves its clients after a recovery.
 
-use sim_engine::{Duration, Instant, Invariant, NodeId, Phase, Reads, Recovery, Violation};
+use sim_engine::{
+    Duration, Ending, Instant, Invariant, NodeId, OperationRecord, Phase, Reads, Recovery,
+    Violation,
+};
 
 use super::recovery::{Times, instability, views};
 use super::strangers::{Strangers, joins, subcommand};
@@ -152,8 +155,18 @@ pub(in crate::redis) fn settling_time(recovery: &Recovery<'_, RedisNode>) -> Dur
     need.max(reply_limit(recovery))
 }
 
-/// Returns `true` if the nodes that run must refuse commands with this error.
-pub(in crate::redis) fn may_refuse(recovery: &Recovery<'_, RedisNode>, reason: &str) -> bool {
+/// Returns `true` if an operation can fail for this reason with the nodes that run.
+pub(in crate::redis) fn may_fail(
+    recovery: &Recovery<'_, RedisNode>,
+    record: &OperationRecord,
+    reason: &str,
+) -> bool {
+    // A client dials any node that it knows, also one that stays down.
+    let ending = record.ended.as_ref().map(|ended| &ended.ending);
+    let has_lost_node = servers(recovery.node_list()).any(|node| !recovery.is_up(node));
+    if has_lost_node && matches!(ending, Some(Ending::Unknown(_))) {
+        return true;
+    }
     let ids = recovery.node_list().ids();
     let mut nodes = ids.filter_map(|id| Some((id, member(recovery.memory(id))?)));
     if reason == NOT_SERVED {
