@@ -25,6 +25,7 @@ fn a_known_limit_is_accepted_only_on_request() {
         ("redis-cluster-unelected-epoch", "ConfigEpochCollision", "acknowledged-writes-survive"),
         ("sentinel-two-masters", "sentinelProcessHelloMessage", "acknowledged-writes-survive"),
         ("zookeeper-two-holders", "Programmer's Guide", "no-interleaved-writes"),
+        ("zookeeper-dirty-snapshot", "ZOOKEEPER-1549", "history-prefix"),
     ] {
         let mut run = finding(name);
         let seed = run["seed"].as_u64().unwrap();

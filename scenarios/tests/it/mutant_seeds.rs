@@ -7,7 +7,7 @@
 
 use scenarios::registry::Entry;
 use scenarios::{Prepared, Scenario, prepare, run};
-use sim_engine::{MutantClass, MutantInfo, Recording, Status};
+use sim_engine::{MutantClass, MutantInfo, Recording};
 
 use crate::acceptance::{Stage, is_inherited, stages};
 use crate::selection::{is_rewriting, only, protocols};
@@ -66,10 +66,11 @@ impl Catch {
     }
 }
 
-/// The invariants that a run violates.
+/// The invariants that a run violates. A known limit does not count, since a sweep accepts it.
 fn violated(prepared: &Prepared, seed: u64) -> Vec<&'static str> {
-    let invariants = run(prepared, seed, Recording::Nothing).outcome.invariants.into_iter();
-    invariants.filter(|it| it.status() == Status::Violated).map(|it| it.name).collect()
+    let mut invariants = run(prepared, seed, Recording::Nothing).outcome.invariants;
+    invariants.retain(|it| it.violation.as_ref().is_some_and(|found| found.exemption.is_none()));
+    invariants.into_iter().map(|it| it.name).collect()
 }
 
 fn bugs(protocol: &Entry) -> impl Iterator<Item = &'static MutantInfo> {

@@ -49,6 +49,7 @@ pub(super) const IGNORE_NEW_NODES: Mutant = Mutant("ignore-new-nodes");
 pub(super) const IGNORE_NEW_ADDRESSES: Mutant = Mutant("ignore-new-addresses");
 pub(super) const ENDLESS_PAUSE: Mutant = Mutant("endless-pause");
 pub(super) const NO_SECOND_ELECTION: Mutant = Mutant("no-second-election");
+pub(super) const NO_CATCH_UP: Mutant = Mutant("no-catch-up");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
@@ -221,5 +222,10 @@ pub const ALL: &[MutantInfo] = &[
         NO_SECOND_ELECTION,
         "a replica that has lost an election begins no other one",
         &["failed-master-replaced"],
+    ),
+    bug(
+        NO_CATCH_UP,
+        "a manual failover does not wait until the replica has the writes of its master",
+        &["acknowledged-writes-survive"],
     ),
 ];

@@ -4,6 +4,7 @@
 mod abandoned;
 mod backoff;
 mod consistency;
+mod dirty;
 mod epochs;
 mod expiry;
 mod followers;
@@ -26,6 +27,7 @@ pub use sessions::{EphemeralLifetime, SessionOrder, WatchOrder};
 pub(super) use timing::recovery_time;
 
 use abandoned::SessionsEnd;
+use dirty::WithDirtySnapshots;
 use expiry::SessionLifetime;
 use liveness::ServersRejoin;
 use moves::MovingSessions;
@@ -69,13 +71,13 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<ZabNode>>> {
     vec![
         each_fact::<_, ElectionSafety>(),
         each_fact::<_, LeaderCompleteness>(),
-        each_fact::<_, StateMachineSafety>(),
+        Box::<WithDirtySnapshots<StateMachineSafety>>::default(),
         each_fact::<_, Durability>(),
         each_fact::<_, Integrity>(),
         each_fact::<_, PrimaryOrder>(),
         each_fact::<_, PrimaryIntegrity>(),
         each_fact::<_, EpochOrder>(),
-        each_fact::<_, HistoryPrefix>(),
+        Box::<WithDirtySnapshots<HistoryPrefix>>::default(),
         Box::<MovingSessions>::default(),
         Box::<SessionLifetime>::default(),
         each_fact::<_, WatchOrder>(),

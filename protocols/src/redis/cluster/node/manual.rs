@@ -4,7 +4,7 @@ use sim_engine::{Duration, Instant, NodeId};
 
 use super::Member;
 use crate::redis::cluster::facts::ClusterFact;
-use crate::redis::cluster::mutants::ENDLESS_PAUSE;
+use crate::redis::cluster::mutants::{ENDLESS_PAUSE, NO_CATCH_UP};
 use crate::redis::message::Message;
 use crate::redis::state::cluster::FailoverMode;
 use crate::redis::{Cx, Out, waits};
@@ -104,6 +104,9 @@ impl Member {
             return;
         }
         let Some(manual) = &mut self.manual else { return };
+        if matches!(manual.phase, Phase::CatchingUp(_)) && cx.mutant(NO_CATCH_UP) {
+            manual.phase = Phase::CatchingUp(self.server.position().offset);
+        }
         if cx.monotonic() > manual.until {
             out.explain_wait(|| Some(waits::for_successor(self.successor()?, TIMEOUT)));
             self.manual = None;
