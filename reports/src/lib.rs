@@ -6,6 +6,7 @@
 pub mod charts;
 pub mod comparison;
 pub mod figure;
+mod first_difference;
 pub mod formats;
 pub mod history;
 pub mod lang;
@@ -24,6 +25,8 @@ pub mod sweep;
 mod timeline;
 pub mod why;
 
+#[doc(hidden)]
+pub use first_difference::first_difference;
 pub use formats::{
     OutcomeJson, causes_dot, facts, jepsen, outcome_json, terminal, topology_dot, trace_jsonl,
 };

@@ -204,8 +204,13 @@ class Player extends EventTarget {
 
   /** The captions of the numbers in the picture. */
   listStory() {
-    const steps = this.run.data.story.map(({ text }, i) => html("li", {}, button(text, () => this.goToStep(i + 1))));
-    this.details.replaceChildren(html("ol", {}, ...steps));
+    const { times, data: { story } } = this.run;
+    const steps = story.map(({ event, text, notes }, i) => {
+      const open = () => this.goToStep(i + 1);
+      if (!notes) return html("li", {}, button(text, open));
+      return html("li", {}, button(`${timeText(times[event])} · ${text}`, open), rowNotes(notes));
+    });
+    this.details.replaceChildren(html("ol", { class: story[0]?.notes ? "rows" : "" }, ...steps));
   }
 
   listDetails() {
@@ -216,7 +221,9 @@ class Player extends EventTarget {
     };
     const direct = run.causes[event];
     const causes = [...new Set([...direct, run.earlierAtNode(event) ?? []].flat())];
+    const notes = run.data.story.filter((step) => step.event === event).flatMap((step) => step.notes ?? []);
     this.details.replaceChildren(
+      ...(notes.length ? [rowNotes(notes)] : []),
       itemList(WORDS.inEvent, run.sentences(event), ({ text }) => text),
       itemList(WORDS.causes, causes, (cause) =>
         link(cause, direct.includes(cause) ? undefined : WORDS.earlierAtNode)),
@@ -227,6 +234,11 @@ class Player extends EventTarget {
       }),
     );
   }
+}
+
+/** The further lines of a row of a failure. @param {string[]} notes */
+function rowNotes(notes) {
+  return html("div", { class: "notes" }, notes.join("\n"));
 }
 
 /** @template T

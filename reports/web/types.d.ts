@@ -20,7 +20,8 @@ interface RunData {
   firstIndex: number;
   /** The number of records that a bounded recording has discarded. */
   forgotten: number;
-  story: { event: number; text: string }[];
+  /** For a failure, its rows: each has further lines, and the last one has the contradiction. */
+  story: { event: number; text: string; notes?: string[] }[];
   /** For each violation: its causes in order, then the violation itself. */
   chains: number[][];
   figure: string;

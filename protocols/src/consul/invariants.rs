@@ -15,7 +15,10 @@ use crate::embedded::converted;
 use crate::gossip::Gossip;
 use crate::hosted::lost_majority;
 use crate::kit::time_bounds::{Delays, Replies, Timeout};
-use crate::kit::{ReplicatedService as _, boxed, safety, to_u64};
+use crate::kit::{
+    OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RecoveringService,
+    ReplicatedService as _, RequestsAnswered, boxed, safety, to_u64,
+};
 use crate::raft::{self, Raft};
 use crate::registry::{
     self, Consistency, DEAD_INSTANCES_REMOVED, LIVE_INSTANCES_LISTED, Registry, RegistryRole,
@@ -30,14 +33,21 @@ const CATALOG_LINEARIZABLE: InvariantInfo = safety(
      committed catalog of some time between its request and its reply",
 );
 
-pub(super) const INFO: &[InvariantInfo] =
-    &[CATALOG_LINEARIZABLE, LIVE_INSTANCES_LISTED, DEAD_INSTANCES_REMOVED];
+pub(super) const INFO: &[InvariantInfo] = &[
+    CATALOG_LINEARIZABLE,
+    LIVE_INSTANCES_LISTED,
+    DEAD_INSTANCES_REMOVED,
+    REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
+];
 
 pub(super) fn all() -> Vec<Box<dyn Invariant<ConsulNode>>> {
     vec![
         boxed::<_, CatalogLinearizable>(),
         registry::live_instances_listed(),
         registry::dead_instances_removed(),
+        boxed::<_, RequestsAnswered<ConsulNode>>(),
+        boxed::<_, OperationsSucceed<ConsulNode>>(),
     ]
 }
 
@@ -253,5 +263,11 @@ impl Registry for Agent {
 
     fn listed(&self) -> Option<&[NodeId]> {
         Some(&self.catalog_server()?.listed)
+    }
+}
+
+impl RecoveringService for Agent {
+    fn suspension(recovery: &Recovery<'_, ConsulNode>) -> Option<String> {
+        registry::suspension::<Self>(recovery)
     }
 }

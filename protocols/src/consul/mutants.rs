@@ -10,6 +10,7 @@ const CONSISTENT_WITHOUT_QUORUM: Mutant = Mutant("consistent-without-quorum");
 pub(super) const REPLY_BEFORE_COMMIT: Mutant = Mutant("reply-before-commit");
 pub(super) const FOLLOWER_SERVES_LOOKUPS: Mutant = Mutant("follower-serves-lookups");
 pub(super) const CRITICAL_FOR_GOOD: Mutant = Mutant("critical-for-good");
+pub(super) const RESTARTED_LEADER_REFUSES: Mutant = Mutant("restarted-leader-refuses-lookups");
 
 /// Those that are mutants of the embedded Raft server, with their names there.
 pub(super) const IN_RAFT: [(Mutant, Mutant); 2] =
@@ -40,5 +41,10 @@ pub(super) const ALL: &[MutantInfo] = &[
         CRITICAL_FOR_GOOD,
         "a leader ignores that a critical node is alive again",
         &["live-instances-listed"],
+    ),
+    bug(
+        RESTARTED_LEADER_REFUSES,
+        "a leader that has restarted answers each lookup with an error",
+        &["operations-succeed"],
     ),
 ];

@@ -15,6 +15,9 @@ pub(super) const NO_ROLLBACK: Mutant = Mutant("no-rollback");
 pub(super) const NO_RESTORE: Mutant = Mutant("promote-without-restore");
 pub(super) const CHECKPOINT_EARLY: Mutant = Mutant("checkpoint-before-sync");
 pub(super) const SIZE_ONLY: Mutant = Mutant("query-size-only");
+pub(super) const FORCE_UNASKED: Mutant = Mutant("force-primary-without-command");
+pub(super) const ASSUME_ACCEPTED: Mutant = Mutant("zen-assumes-acceptance");
+pub(super) const NO_RETRY: Mutant = Mutant("allocation-without-retries");
 
 const LOSS: &[&str] = &["acknowledged-writes-survive", "global-checkpoint", "copies-converge"];
 const FORK: &[&str] = &[
@@ -37,4 +40,7 @@ pub(super) const ALL: &[MutantInfo] = &[
     bug(NO_RESTORE, "a new primary does not restore operations from its translog", LOSS),
     bug(CHECKPOINT_EARLY, "the local checkpoint includes operations that are not synced", LOSS),
     bug(SIZE_ONLY, "a shard returns `size` hits instead of `from` + `size`", &["search-page"]),
+    bug(FORCE_UNASKED, "the master forces a stale primary without a command", LOSS),
+    bug(ASSUME_ACCEPTED, "with Zen, the master counts nodes that have not accepted a state", FORK),
+    bug(NO_RETRY, "the master gives up a replica after its first failure", &["copies-converge"]),
 ];

@@ -11,6 +11,7 @@ pub(super) const NEW_MASTER_SKIPS_DEAD_SERVERS: Mutant = Mutant("new-master-skip
 pub(super) const CLOSE_WITHOUT_FLUSH: Mutant = Mutant("close-without-flush");
 pub(super) const CLOSED_REGION_SERVES_READS: Mutant = Mutant("closed-region-serves-reads");
 pub(super) const CLIENT_KEEPS_LOCATION: Mutant = Mutant("client-keeps-location");
+pub(super) const DEAD_SERVER_GOES_ON: Mutant = Mutant("dead-server-goes-on");
 
 pub(super) const ALL: &[MutantInfo] = &[
     bug(
@@ -47,5 +48,10 @@ pub(super) const ALL: &[MutantInfo] = &[
         CLIENT_KEEPS_LOCATION,
         "a client keeps a cached location after an error",
         &["requests-answered"],
+    ),
+    bug(
+        DEAD_SERVER_GOES_ON,
+        "a RegionServer that learns of its death goes on until HDFS refuses it",
+        &["reads-are-current", "regions-open", "requests-answered"],
     ),
 ];

@@ -23,6 +23,10 @@ pub(super) const NO_REFRESH: Mutant = Mutant("client-keeps-old-leader");
 pub(super) const READ_EARLY: Mutant = Mutant("consume-before-hw-catches-up");
 pub(super) const READ_FIRST: Mutant = Mutant("consume-first-value");
 pub(super) const REPEAT_LAST: Mutant = Mutant("new-leader-repeats-last-record");
+pub(super) const DROP_UNCONFIRMED: Mutant = Mutant("acks-zero-dropped-below-min-isr");
+pub(super) const LEADER_TRUNCATES: Mutant = Mutant("new-leader-truncates-to-hw");
+pub(super) const NO_FLUSH: Mutant = Mutant("flush-interval-ignored");
+pub(super) const KEEP_FAILED_LEADER: Mutant = Mutant("failed-leader-keeps-epoch");
 
 const LOSS: &[&str] = &["isr-completeness", "acknowledged-writes-survive"];
 const DIVERGENCE: &[&str] = &["log-matching", "isr-completeness", "acknowledged-writes-survive"];
@@ -83,4 +87,22 @@ pub(super) const ALL: &[MutantInfo] = &[
     ),
     bug(READ_FIRST, "a read returns the first value of a key, not the last", &["reads-match-log"]),
     bug(REPEAT_LAST, "a new leader appends the last record of its log again", &["no-duplicates"]),
+    bug(
+        DROP_UNCONFIRMED,
+        "a leader below the minimum ISR drops the records that are sent with acks=0",
+        &["acknowledged-writes-survive"],
+    ),
+    bug(LEADER_TRUNCATES, "a new leader discards the records above its high watermark", DIVERGENCE),
+    bug(NO_FLUSH, "a broker ignores `flush_interval_messages`", LOSS),
+    bug(
+        KEEP_FAILED_LEADER,
+        "with ZooKeeper, the controller waits for a failed leader and keeps its leader epoch",
+        &[
+            "log-matching",
+            "isr-completeness",
+            "acknowledged-writes-survive",
+            "replicas-catch-up",
+            "requests-answered",
+        ],
+    ),
 ];

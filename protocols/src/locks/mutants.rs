@@ -14,6 +14,11 @@ pub(super) const EVENT_MEANS_HELD: Mutant = Mutant("zklock-event-means-held");
 pub(super) const TOKEN_NOT_TRACKED: Mutant = Mutant("fence-geq-not-tracked");
 pub(super) const SHORT_SESSION: Mutant = Mutant("zklock-short-session");
 pub(super) const NO_REDIAL: Mutant = Mutant("lock-no-redial");
+pub(super) const NO_EXPIRE: Mutant = Mutant("lock-no-expire");
+pub(super) const ROW_NOT_DELETED: Mutant = Mutant("lock-row-not-deleted");
+pub(super) const NX_IGNORED: Mutant = Mutant("lock-nx-ignored");
+pub(super) const MASTER_FOLLOWS: Mutant = Mutant("lock-master-follows-replica");
+pub(super) const ENDLESS_JOB: Mutant = Mutant("lock-endless-job");
 
 const OF_OWNER: &[&str] = &["owner-release", "mutual-exclusion"];
 
@@ -52,4 +57,13 @@ pub(super) const ALL: &[MutantInfo] = &[
         "a client does not connect again to a server that it has lost",
         &["clients-reconnect", "lock-liveness"],
     ),
+    bug(NO_EXPIRE, "a client sends no `EXPIRE` after its `SETNX`", &["lock-liveness"]),
+    bug(ROW_NOT_DELETED, "a client only reads its row when its job ends", &["lock-liveness"]),
+    bug(NX_IGNORED, "a server ignores `NX` and overwrites the key", OF_OWNER),
+    bug(
+        MASTER_FOLLOWS,
+        "a restarted master becomes a replica of its own replica when a lock is released",
+        &["lock-liveness"],
+    ),
+    bug(ENDLESS_JOB, "a holder keeps the lock after its last write", &["lock-liveness"]),
 ];

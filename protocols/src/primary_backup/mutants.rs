@@ -12,6 +12,7 @@ pub(super) const ACCEPT_OLD_TERM: Mutant = Mutant("replica-accept-old-term");
 pub(super) const NO_TRUNCATION: Mutant = Mutant("backup-keeps-divergent-log");
 pub(super) const EARLY_FALLBACK: Mutant = Mutant("semi-sync-early-fallback");
 pub(super) const ENDLESS_FALLBACK: Mutant = Mutant("semi-sync-never-resumes");
+pub(super) const IGNORE_SUCCESSOR: Mutant = Mutant("primary-ignores-later-epoch");
 
 const OVERLAP: &[&str] = &["single-primary", "linearizability"];
 const LOSS: &[&str] = &["acknowledged-writes-survive", "linearizability"];
@@ -40,4 +41,5 @@ pub(super) const ALL: &[MutantInfo] = &[
     ),
     bug(EARLY_FALLBACK, "the primary falls back before a write has waited for `ack_timeout`", LOSS),
     bug(ENDLESS_FALLBACK, "the primary stays asynchronous after its backups have caught up", LOSS),
+    bug(IGNORE_SUCCESSOR, "the primary ignores a later epoch in a rejection or a view", OVERLAP),
 ];

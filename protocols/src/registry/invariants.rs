@@ -51,7 +51,7 @@ fn bounds<R: Registry>(recovery: &Recovery<'_, ServiceNode<R>>) -> Result<Replie
 }
 
 /// Why no progress is due in a recovery.
-fn suspension<R: Registry>(recovery: &Recovery<'_, ServiceNode<R>>) -> Option<String> {
+pub(crate) fn suspension<R: Registry>(recovery: &Recovery<'_, ServiceNode<R>>) -> Option<String> {
     match bounds::<R>(recovery) {
         Ok(bounds) => R::obstacle(recovery)
             .or_else(|| bounds.suspension(recovery))

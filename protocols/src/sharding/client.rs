@@ -3,6 +3,7 @@
 use sim_engine::{Ending, Event};
 
 use super::message::Message;
+use super::mutants::KEEP_MAP;
 use super::node::{Cx, Host, Out};
 use super::roles::coordinator;
 use super::state::Plan;
@@ -50,6 +51,7 @@ impl Router<Host> for CachedMap {
         let Event::Message { message, .. } = event else { return Next::Wait };
         let known = self.plan.as_ref().map_or(0, |plan| plan.stage.version);
         match message {
+            Message::Map { .. } if known > 0 && cx.mutant(KEEP_MAP) => Next::Wait,
             Message::Map { plan } if plan.stage.version > known => {
                 self.plan = Some(plan);
                 Next::Send

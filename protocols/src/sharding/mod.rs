@@ -119,7 +119,7 @@ impl Protocol for Sharding {
         link: &Link,
         disk: DiskSpec,
     ) -> Result<Duration, &'static str> {
-        Ok(invariants::recovery_time(config, Delays::of(link, disk)))
+        Ok(invariants::service_time(config, Delays::of(link, disk)))
     }
 
     fn exemptions(config: &ShardingConfig, _: &[&str]) -> Vec<Exemption> {

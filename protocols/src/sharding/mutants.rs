@@ -8,6 +8,8 @@ pub(super) const REBUILD_TABLE: Mutant = Mutant("rebuild-table");
 pub(super) const COMMIT_EARLY: Mutant = Mutant("commit-map-early");
 pub(super) const SERVE_MOVING: Mutant = Mutant("serve-moving-keys");
 pub(super) const NO_RESEND: Mutant = Mutant("no-map-resend");
+pub(super) const KEEP_MAP: Mutant = Mutant("client-keeps-first-map");
+pub(super) const READ_ONLY_AFTER_RESTART: Mutant = Mutant("read-only-after-restart");
 
 pub(super) const ALL: &[MutantInfo] = &[
     bug(REBUILD_TABLE, "all buckets are assigned anew when a server joins", &["minimal-movement"]),
@@ -22,4 +24,10 @@ pub(super) const ALL: &[MutantInfo] = &[
         &["linearizability", "keys-at-owners"],
     ),
     bug(NO_RESEND, "the coordinator sends each map once", &["rebalancing-ends"]),
+    bug(
+        KEEP_MAP,
+        "a client never replaces its first map",
+        &["requests-answered", "operations-succeed"],
+    ),
+    bug(READ_ONLY_AFTER_RESTART, "a restarted server refuses all writes", &["operations-succeed"]),
 ];

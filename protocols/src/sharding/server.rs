@@ -7,7 +7,7 @@ use sim_engine::{Event, Key, Meaning, NodeId, Operation, Reply};
 use super::config::Scheme;
 use super::facts::Fact;
 use super::message::{Alarm, Message};
-use super::mutants::SERVE_MOVING;
+use super::mutants::{READ_ONLY_AFTER_RESTART, SERVE_MOVING};
 use super::node::{Cx, Host, Out};
 use super::roles::coordinator;
 use super::state::{Change, Disk, Plan, Record, Records, label, rank};
@@ -172,6 +172,11 @@ impl Server {
         let mut record = self.disk.keys.get(&key).cloned().unwrap_or_default();
         let answer = match request.operation {
             Operation::Write { .. } if cx.config().replicas > 1 => Answer::Refused("read-only"),
+            Operation::Write { .. }
+                if cx.mutant(READ_ONLY_AFTER_RESTART) && cx.incarnation() > 0 =>
+            {
+                Answer::Refused("read-only")
+            }
             Operation::Write { value, .. } => {
                 if record.sessions.insert(request.session, request.seq) < Some(request.seq) {
                     record.value = Some(value);

@@ -2,6 +2,7 @@
 
 use sim_engine::{Ending, Reply, Wait};
 
+use super::mutants::NO_LOOKUP_AFTER_EXPIRY;
 use super::{Cx, Event, Out, Process, Zookeeper, in_zookeeper, service, waits};
 use crate::kit::{ClientOptions, Next, Pending, Router};
 use crate::registry::Admin;
@@ -48,6 +49,7 @@ impl Router<Process> for Lookups {
                 let numbers = paths.iter().filter_map(|path| i64::try_from(path.child?).ok());
                 Next::Finish(Ending::Ok(Reply::List(numbers.collect())))
             }
+            Some(News::SessionExpired) if cx.mutant(NO_LOOKUP_AFTER_EXPIRY) => Next::Wait,
             // The calls are dropped, perhaps also the one that creates the parent.
             Some(News::SessionExpired) => {
                 self.is_reading = false;

@@ -14,7 +14,10 @@ use super::{RegistryNode, in_zookeeper};
 use crate::embedded::converted;
 use crate::hosted::lost_majority;
 use crate::kit::time_bounds::{Delays, Replies, Timeout};
-use crate::kit::{boxed, safety};
+use crate::kit::{
+    OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered,
+    boxed, safety,
+};
 use crate::registry::{
     self, DEAD_INSTANCES_REMOVED, LIVE_INSTANCES_LISTED, Registry, RegistryRole, SERVER,
 };
@@ -26,14 +29,21 @@ const REGISTRATION_HAS_ZNODE: InvariantInfo = safety(
     "an instance counts as registered only after its znode was created since its start",
 );
 
-pub(super) const INFO: &[InvariantInfo] =
-    &[REGISTRATION_HAS_ZNODE, LIVE_INSTANCES_LISTED, DEAD_INSTANCES_REMOVED];
+pub(super) const INFO: &[InvariantInfo] = &[
+    REGISTRATION_HAS_ZNODE,
+    LIVE_INSTANCES_LISTED,
+    DEAD_INSTANCES_REMOVED,
+    REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
+];
 
 pub(super) fn all() -> Vec<Box<dyn Invariant<RegistryNode>>> {
     vec![
         boxed::<_, RegistrationHasZnode>(),
         registry::live_instances_listed(),
         registry::dead_instances_removed(),
+        boxed::<_, RequestsAnswered<RegistryNode>>(),
+        boxed::<_, OperationsSucceed<RegistryNode>>(),
     ]
 }
 
@@ -108,5 +118,11 @@ impl Registry for Process {
 
     fn listed(&self) -> Option<&[NodeId]> {
         None
+    }
+}
+
+impl RecoveringService for Process {
+    fn suspension(recovery: &Recovery<'_, RegistryNode>) -> Option<String> {
+        registry::suspension::<Self>(recovery)
     }
 }

@@ -43,7 +43,7 @@ pub use crate::preset::{Detail, Options, Preset, Theme};
 use sim_engine::NodeId;
 
 use crate::charts::Declared;
-use crate::proof::{self, Picture};
+use crate::proof;
 use crate::report::Report;
 use crate::story::{Scene, Story};
 use layout::Layout;
@@ -81,21 +81,10 @@ fn themed(svg: String, theme: Theme) -> String {
     }
 }
 
-/// True if a ring, a bar or a grid shows the violation that a scenario expects. It teaches more
-/// than a proof.
-pub(crate) fn has_concept(report: &Report) -> bool {
-    let is_expected = report.subject.is_none() && report.is_met();
-    is_expected && concepts::alone(&Scene::of(report), Preset::Figure.width()).is_some()
-}
-
-fn proof_pictures(report: &Report, preset: Preset) -> Option<Vec<Picture>> {
-    proof::pictures(report, preset).filter(|_| !has_concept(report))
-}
-
 /// Renders one slide for each step of a run, in the light theme.
 pub fn steps(report: &Report) -> Vec<String> {
-    if let Some(pictures) = proof_pictures(report, Preset::Steps) {
-        return pictures.iter().map(|picture| crate::svg::without_rules(&picture.svg)).collect();
+    if let Some(pictures) = proof::pictures(report, Preset::Steps) {
+        return pictures.iter().map(|svg| crate::svg::without_rules(svg)).collect();
     }
     let pages = slide::pages(lay_out(report, Preset::Steps));
     let prefix = Options::default().id_prefix;
@@ -130,8 +119,8 @@ impl Drawing {
         let run = panel::Run::with(report, scene, story.clone(), preset);
         let layout = plan::best_of(&[run], preset).pop()?;
         let in_player = crate::svg::without_rules(&draw::draw(&[(&layout, 0)], "first"));
-        let file = if let Some(mut pictures) = proof_pictures(report, preset) {
-            pictures.pop()?.svg
+        let file = if let Some(mut pictures) = proof::pictures(report, preset) {
+            pictures.pop()?
         } else {
             let page = slide::pages(layout).pop()?;
             draw::draw(&[(&page, 0)], &Options::on(preset).id_prefix)
@@ -147,10 +136,8 @@ fn drawn(report: &Report, options: &Options) -> Figure {
     // A poster without a second run is an ordinary figure.
     let is_alone = options.preset == Preset::Poster;
     let preset = if is_alone { Preset::Figure } else { options.preset };
-    if let Some(Picture { svg, collisions }) =
-        proof_pictures(report, preset).and_then(|mut all| all.pop())
-    {
-        return Figure { svg, labels_omitted: Vec::new(), collisions };
+    if let Some(svg) = proof::pictures(report, preset).and_then(|mut all| all.pop()) {
+        return Figure { svg, labels_omitted: Vec::new(), collisions: Vec::new() };
     }
     let concept = if preset == Preset::Slide { concept_slide::page(report) } else { None };
     let layout =

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, Trace, TraceEvent};
 
-use crate::lang::{fragment, template, translate, translate_if_known};
 use crate::preset::Detail;
 use crate::report::{Report, violations};
 use crate::sort::{IntoSet, Sort};
@@ -165,12 +164,7 @@ fn further_commands(report: &Report, story: &Story) -> Vec<Line> {
         })?;
         let is_told = nodes.iter().all(|node| replying.contains(node))
             || story.steps.iter().any(|told| told.tells(step));
-        let names = words::and_list(&words::names(&trace.node_list, nodes));
-        // A command is typed the same in every language, but some labels describe it in words.
-        let sentence = template("An administrator sends `{command}` to {nodes}.")
-            .replace("{nodes}", &translate(&names))
-            .replace("{command}", &translate_if_known(command));
-        (!is_told).then(|| Line::new(step.at, step.id, fragment(sentence)))
+        (!is_told).then(|| Line::new(step.at, step.id, faults::command(trace, nodes, command)))
     };
     let mut lines: Vec<Line> = trace.events.iter().filter_map(line).collect();
     // So many commands are a workload, of which the first ones give an idea.

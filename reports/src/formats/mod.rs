@@ -32,7 +32,7 @@ pub use trace_jsonl::{trace_jsonl, trace_lines};
 use crate::figure;
 use crate::lang::translate;
 use crate::preset::{Options, Theme};
-use crate::proof::Proof;
+use crate::proof;
 use crate::report::Report;
 use crate::story::Story;
 
@@ -142,10 +142,8 @@ fn pretty(outcome: &OutcomeJson) -> String {
 
 /// All captions, as speaker notes. Those that the page shows have their number on it.
 fn captions(report: &Report) -> String {
-    if let Some(proof) = Proof::as_figure(report).filter(|_| !figure::has_concept(report)) {
-        let lines = proof.texts().into_iter().map(|text| format!("-  {}\n", translate(&text)));
-        let head = format!("{}\n\n", translate(&report.headline()));
-        return std::iter::once(head).chain(lines).collect();
+    if let Some(rows) = proof::rows(report) {
+        return format!("{}\n\n{rows}", translate(&report.headline()));
     }
     let story = Story::of(report);
     let shown = story.clone().on(report.preset).steps;

@@ -7,7 +7,7 @@ use sim_engine::{Instant, InvariantKind, InvariantResult};
 
 use crate::comparison::MeasurementsJson;
 use crate::measure::Measured;
-use crate::proof::Proof;
+use crate::proof::Account;
 use crate::report::Report;
 use crate::story::outages::{self, Explained};
 use crate::story::{Millis, Story};
@@ -235,8 +235,10 @@ fn invariant(report: &Report, result: &InvariantResult) -> Invariant {
         why: violation.map(|violation| violation.why.clone()).or_else(|| result.suspended.clone()),
         exemption: violation.and_then(|violation| violation.exemption),
         witness: violation.map(|violation| violation.witness.iter().map(|event| event.0).collect()),
-        chain: violation
-            .map(|_| Proof::of(report, result.name).map(|proof| proof.texts()).unwrap_or_default()),
+        chain: violation.map(|_| {
+            let account = Account::of(report, result.name, crate::preset::Detail::Lesson);
+            account.map(|account| account.texts()).unwrap_or_default()
+        }),
     }
 }
 

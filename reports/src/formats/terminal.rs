@@ -8,8 +8,8 @@ use crate::lang::{
     columns, fragment, invariant_title, invariant_titles, pad, padded, translate, wrap_columns,
 };
 use crate::preset::Detail;
-use crate::proof::Proof;
-use crate::report::{Report, main_clause};
+use crate::proof::{Account, Tone};
+use crate::report::{Report, is_about};
 use crate::story::{Story, words};
 
 /// A longer message of a violation is complete only with `--detail full`.
@@ -53,7 +53,11 @@ pub fn terminal_of_lesson(
 ) -> String {
     let mut writer = Writer { out: String::new(), styled };
     writer.head(report);
-    writer.story(report, story, lesson::result(report, story, form));
+    let account = Account::of_failure(report, report.detail);
+    match &account {
+        Some(account) => writer.rows(report, account),
+        None => writer.story(report, story, lesson::result(report, story, form)),
+    }
     if form.is_brief && lesson::may_be_brief(report) {
         writer.brief_end(report);
     } else {
@@ -62,6 +66,15 @@ pub fn terminal_of_lesson(
         writer.end(report);
     }
     writer.out
+}
+
+/// An unmet expectation, without the message of a violation that the list of invariants has.
+fn without_message(report: &Report, unmet: &str) -> String {
+    let repeated = report.outcome.invariants.iter().find(|result| {
+        let violation = result.violation.as_ref();
+        is_about(unmet, result.name) && violation.is_some_and(|found| unmet.ends_with(&found.why))
+    });
+    repeated.map_or_else(|| unmet.to_owned(), |result| format!("`{}` was violated", result.name))
 }
 
 impl Writer {
@@ -124,13 +137,7 @@ impl Writer {
         let is_incident = !meanings.any(is_decisive);
         let mut seen = clients::seen(report);
         seen.retain(|seen| is_incident || !seen.causes.is_empty());
-        if !seen.is_empty() {
-            self.line("");
-        }
-        for (index, seen) in seen.iter().enumerate() {
-            self.entry(if index == 0 { "clients" } else { "" }, &seen.sentence);
-            seen.causes.iter().for_each(|cause| self.cause(cause));
-        }
+        self.clients(&seen);
         let lines = incident::lines(report, story, is_incident);
         if !lines.is_empty() {
             self.line("");
@@ -155,6 +162,37 @@ impl Writer {
         if let Some(result) = result.filter(|_| !is_last_caption) {
             let heading = self.result_heading();
             self.wrapped(&heading, 16, result);
+        }
+    }
+
+    fn clients(&mut self, seen: &[clients::Seen]) {
+        if !seen.is_empty() {
+            self.line("");
+        }
+        for (index, seen) in seen.iter().enumerate() {
+            self.entry(if index == 0 { "clients" } else { "" }, &seen.sentence);
+            seen.causes.iter().for_each(|cause| self.cause(cause));
+        }
+    }
+
+    /// The account of a failure. Without a bug to look for, the run can be somebody's incident, so
+    /// it also tells what the clients saw, and which rules blocked recovery.
+    fn rows(&mut self, report: &Report, account: &Account) {
+        let is_incident = report.mutant.is_none() && report.subject.is_none();
+        if is_incident {
+            self.clients(&clients::seen(report));
+        }
+        let text = account.text(&|tone, text| match tone {
+            Tone::Step => self.paint(Style::Bold, text),
+            Tone::Fault => self.paint(Style::Unsure, text),
+            Tone::Wrong => self.paint(Style::Bad, text),
+            Tone::Values => self.paint(Style::Dim, text),
+            Tone::Caption | Tone::Change => text.to_owned(),
+        });
+        self.line("");
+        self.out.push_str(&text);
+        if is_incident {
+            self.obstacles(report);
         }
     }
 
@@ -262,7 +300,6 @@ impl Writer {
                 }
             }
         }
-        self.why(report);
         let names = report.outcome.invariants.iter().filter(|result| !is_exercised(result));
         let names: Vec<&str> = names.map(|invariant| invariant.name).collect();
         if !names.is_empty() {
@@ -276,7 +313,7 @@ impl Writer {
         };
         for unmet in &report.unmet {
             let head = self.paint(style, &head);
-            self.wrapped(&format!("{head}  "), 21, unmet);
+            self.wrapped(&format!("{head}  "), 21, &without_message(report, unmet));
         }
     }
 
@@ -291,38 +328,18 @@ impl Writer {
         let is_whole = report.detail == Detail::Full || violation.why.len() <= WHY_MAX;
         let why =
             if is_whole { violation.why.clone() } else { words::first_clauses(&violation.why) };
-        self.wrapped(head, indent, &format!("at {}: {why}", words::moment(violation.at)));
+        let at = words::moment(violation.at);
+        let is_headline = report.headline().ends_with(&violation.why);
+        let text = if is_headline { format!("at {at}") } else { format!("at {at}: {why}") };
+        self.wrapped(head, indent, &text);
         let events: Vec<_> = violation.witness.iter().map(ToString::to_string).collect();
-        if !events.is_empty() {
+        if !events.is_empty() && report.detail == Detail::Full {
             let events = format!("witnesses: events {}", events.join(", "));
             self.wrapped(&" ".repeat(indent), indent, &events);
         }
         if let Some(reason) = violation.exemption {
             self.wrapped(&" ".repeat(indent), indent, &format!("known limit: {reason}"));
         }
-    }
-
-    /// Writes the sentences of the proof of the explained violation.
-    fn why(&mut self, report: &Report) {
-        let Some(invariant) = crate::proof::invariant(report) else { return };
-        let reasons = Proof::of(report, invariant).map(|proof| proof.lines()).unwrap_or_default();
-        if reasons.len() < 2 {
-            return;
-        }
-        self.line("");
-        let head = format!("why {invariant} was violated");
-        let head = self.paint(Style::Bold, &format!("  {}", translate(&head)));
-        self.line(&head);
-        for (reason, n) in reasons.iter().zip(1..) {
-            let number = self.paint(Style::Bold, &format!("{n:>5}"));
-            let at = self.paint(Style::Dim, &format!("{:>9}", words::moment(reason.at)));
-            // The list of invariants has the whole message of the violation.
-            let is_last = n == reasons.len();
-            let main = main_clause(&reason.text).filter(|_| is_last).map(str::to_owned);
-            let text = main.unwrap_or_else(|| words::first_clauses(&reason.text));
-            self.wrapped(&format!("{number}  {at}  "), 18, &text);
-        }
-        self.line("");
     }
 
     fn end(&mut self, report: &Report) {

@@ -36,7 +36,8 @@ use sim_engine::{CauseGraph, Chain, EventId, NodeId};
 
 use crate::figure;
 use crate::lang::translate;
-use crate::preset::Preset;
+use crate::preset::{Detail, Preset};
+use crate::proof::Account;
 use crate::report::{Report, Source, violations};
 use crate::story::{Positions, Story};
 use events::Events;
@@ -164,13 +165,21 @@ pub fn runs_json_with_lanes(reports: &[&Report], lanes: &[NodeId]) -> String {
 fn run_data(report: &Report, story: &Story, figure: &str, events_max: usize) -> RunData {
     let trace = &report.trace;
     let graph = violations(trace).next().map(|_| CauseGraph::of(trace));
-    let chains = graph.as_ref().map(|graph| chains(report, graph)).unwrap_or_default();
+    let account = Account::of_failure(report, Detail::Lesson);
+    let account = account.filter(|_| report.preset != Preset::Poster);
+    let chains = graph.as_ref().map(|graph| chains(report, account.as_ref(), graph));
+    let chains = chains.unwrap_or_default();
     let anchors = story.steps.iter().map(|step| step.event);
     let anchors = anchors.chain(chains.iter().flatten().copied()).collect();
     let events = Events::of(trace, graph.as_ref(), &anchors, events_max);
 
-    let story = story.steps.iter().filter_map(|step| {
-        Some(json!({ "event": events.containing(step.event)?, "text": translate(&step.sentence) }))
+    let story = story.steps.iter().enumerate().filter_map(|(position, step)| {
+        let event = events.containing(step.event)?;
+        let mut told = json!({ "event": event, "text": translate(&step.sentence) });
+        if let Some(account) = &account {
+            told["notes"] = json!(account.notes(position));
+        }
+        Some(told)
     });
     let chains = chains.iter().map(|chain| {
         chain.iter().filter_map(|record| events.containing(*record)).collect::<BTreeSet<_>>()
@@ -200,12 +209,21 @@ fn run_data(report: &Report, story: &Story, figure: &str, events_max: usize) -> 
 }
 
 /// The first violation of each invariant with all its causes; the explained one comes first.
-fn chains(report: &Report, graph: &CauseGraph) -> Vec<Vec<EventId>> {
+fn chains(report: &Report, account: Option<&Account>, graph: &CauseGraph) -> Vec<Vec<EventId>> {
+    let mut chains = Vec::new();
     let mut seen = BTreeSet::new();
-    let all = report.explained_violation().into_iter().chain(violations(&report.trace));
-    let chains = all.filter(|(_, invariant)| seen.insert(*invariant)).map(|(violation, _)| {
-        let chain = Chain::of(&report.trace, graph, violation.id);
-        chain.events.into_iter().chain(chain.witness).chain([violation.id]).collect()
-    });
-    chains.collect()
+    if let Some(account) = account {
+        chains.push(account.rows.iter().map(|row| row.event).chain([account.event]).collect());
+        seen.insert(account.invariant);
+    }
+    for (violation, invariant) in
+        report.explained_violation().into_iter().chain(violations(&report.trace))
+    {
+        if seen.insert(invariant) {
+            let chain = Chain::of(&report.trace, graph, violation.id);
+            let causes = chain.events.into_iter().chain(chain.witness);
+            chains.push(causes.chain([violation.id]).collect());
+        }
+    }
+    chains
 }

@@ -1,4 +1,4 @@
-//! What a proof shows: the two things that contradict each other, or what a node waits for.
+//! What the rows of a failure end with: the two things that contradict each other, or what a node waits for.
 
 use sim_engine::{
     Ending, EventId, EventKind, Evidence, Instant, Meaning, NodeId, Operation, Reply, Trace,
@@ -53,7 +53,7 @@ pub(super) fn witnesses(violated: &TraceEvent) -> &[EventId] {
     if let EventKind::Violated { witness, .. } = &violated.what { witness } else { &[] }
 }
 
-/// The time up to which a proof can refer to events. A reply after the violation is no cause.
+/// The time up to which rows can refer to events. A reply after the violation is no cause.
 pub(super) fn end(trace: &Trace, violated: &TraceEvent) -> Instant {
     let complete = shows_at(trace, violated).unwrap_or(violated).at;
     let stated: Vec<EventId> = declared(trace, violated).iter().map(|side| side.event).collect();

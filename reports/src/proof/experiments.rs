@@ -33,7 +33,7 @@ impl<'t> Twin<'t> {
     }
 }
 
-/// The writes whose way through the run the proofs need.
+/// The writes whose way through the run the rows need.
 pub fn writes_to_follow(trace: &Trace) -> Vec<(Key, i64)> {
     let invoked = trace.events.iter().filter_map(|event| match &event.what {
         EventKind::Invoked { operation, .. } => written(operation),
@@ -152,10 +152,10 @@ fn declare_ending(trace: &mut Trace, invariant: &str, change: &str, twin: &Outco
 
 /// The first step that differs between two runs, and what the node does in each.
 fn divergence(own: &Trace, twin: &Trace) -> Option<(EventId, String)> {
-    let is_equal = |(one, other): &(&TraceEvent, &TraceEvent)| {
+    let is_equal = |one: &&TraceEvent, other: &&TraceEvent| {
         one == other && (is_view(one) || own.fields(one.id) == twin.fields(one.id))
     };
-    let common = own.events.iter().zip(&twin.events).take_while(is_equal).count();
+    let (common, _) = crate::first_difference([own.events.iter(), twin.events.iter()], is_equal);
     let indexes = [own, twin].map(|trace| Index::until(trace, Instant::NEVER));
     // The step that both runs have begun is the one whose effects differ.
     let step = |index: &Index<'_>| {

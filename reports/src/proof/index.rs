@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use sim_engine::{
-    EventId, EventKind, Instant, Key, Meaning, NodeId, NodeView, OpId, Operation, Trace, TraceEvent,
+    EventId, EventKind, Instant, Key, Meaning, NodeId, NodeView, OpId, Operation, Standing, Trace,
+    TraceEvent,
 };
 
 use crate::sort::Sort;
@@ -16,10 +17,13 @@ pub(super) type Write = (Key, i64);
 #[derive(Debug)]
 pub(super) struct Index<'t> {
     pub(super) trace: &'t Trace,
+    pub(super) end: Instant,
     /// By id, without snapshots.
     pub(super) events: Vec<&'t TraceEvent>,
     /// The effects of each input, and the arrivals, losses and copies of each message.
     consequences: BTreeMap<EventId, Vec<&'t TraceEvent>>,
+    /// The snapshots of the memory of each node, with the events whose results they show.
+    views: BTreeMap<NodeId, Vec<(EventId, &'t NodeView)>>,
 }
 
 pub(super) const fn is_input(event: &TraceEvent) -> bool {
@@ -35,6 +39,28 @@ pub(super) const fn is_input(event: &TraceEvent) -> bool {
             | EventKind::Synced { .. }
             | EventKind::DiskFailed { .. }
     )
+}
+
+pub(super) const fn is_loss(end: &TraceEvent) -> bool {
+    matches!(end.what, EventKind::Dropped { .. })
+}
+
+pub(super) const fn is_routine(sent: &TraceEvent) -> bool {
+    matches!(sent.what, EventKind::Sent { routine: true, .. })
+}
+
+pub(super) const fn receiver(sent: &TraceEvent) -> Option<NodeId> {
+    if let EventKind::Sent { to, .. } = sent.what { Some(to) } else { None }
+}
+
+/// The kind of a message, or the name of a fact or a timer.
+pub(super) const fn kind(event: &TraceEvent) -> Option<&'static str> {
+    match &event.what {
+        EventKind::Sent { kind, .. } => Some(kind),
+        EventKind::Fact(fact) => Some(fact.name),
+        EventKind::TimerFired { timer, .. } => Some(timer),
+        _ => None,
+    }
 }
 
 /// True for a fact that its protocol tells in stories.
@@ -84,7 +110,31 @@ impl<'t> Index<'t> {
                 consequences.entry(cause).or_default().push(event);
             }
         }
-        Self { trace, events, consequences }
+        let mut index = Self { trace, end, events, consequences, views: BTreeMap::new() };
+        for event in trace.events.iter().take_while(|event| event.at <= end) {
+            let (EventKind::Viewed(view), Some(node)) = (&event.what, event.node) else { continue };
+            // The snapshot at a crash shows the disk.
+            let cause = index.get(event.id).map(|cause| &cause.what);
+            if !matches!(cause, Some(EventKind::Crashed { .. })) {
+                index.views.entry(node).or_default().push((event.id, view));
+            }
+        }
+        index
+    }
+
+    /// The events after one.
+    pub(super) fn after(&self, id: EventId) -> impl Iterator<Item = &'t TraceEvent> {
+        self.events[self.events.partition_point(|event| event.id <= id)..].iter().copied()
+    }
+
+    /// The steps of all nodes up to and including an event, backward.
+    pub(super) fn steps_back_from(&self, id: EventId) -> impl Iterator<Item = &'t TraceEvent> {
+        // The trace of a long run can have the decisions of a step without its input.
+        let begins = |event: &&'t TraceEvent| {
+            let is_change = matches!(event.what, EventKind::Fact(_) | EventKind::StateChanged(_));
+            is_input(event) || (is_change && self.step_of(event).id == event.id)
+        };
+        self.back_from(id).filter(|event| event.node.is_some()).filter(begins)
     }
 
     pub(super) fn get(&self, id: EventId) -> Option<&'t TraceEvent> {
@@ -103,7 +153,7 @@ impl<'t> Index<'t> {
             return event;
         }
         let Some(cause) = event.cause.and_then(|cause| self.get(cause)) else { return event };
-        if cause.node == event.node {
+        if cause.node == event.node && !matches!(cause.what, EventKind::Step { .. }) {
             return cause;
         }
         self.effects(event).next().unwrap_or(event)
@@ -112,9 +162,15 @@ impl<'t> Index<'t> {
     /// What a node does in a step, in order. A command of an administrator is no input of its node,
     /// so the first effect stands for that step.
     pub(super) fn effects(&self, step: &'t TraceEvent) -> impl Iterator<Item = &'t TraceEvent> {
-        let cause = if is_input(step) { step.id } else { step.cause.unwrap_or(step.id) };
-        let all = self.consequences.get(&cause).into_iter().flatten().copied();
-        all.filter(move |event| event.node == step.node && !is_input(event))
+        let all = self.consequences_of(origin(step));
+        let alone = (!is_input(step) && step.cause.is_none()).then_some(step);
+        let own = all.filter(move |event| event.node == step.node && !is_input(event));
+        alone.into_iter().chain(own)
+    }
+
+    /// The effects of an input or a command, or the ends of a message.
+    pub(super) fn consequences_of(&self, id: EventId) -> impl Iterator<Item = &'t TraceEvent> {
+        self.consequences.get(&id).into_iter().flatten().copied()
     }
 
     /// The event that has sent a message, or the original of a copy.
@@ -164,16 +220,29 @@ impl<'t> Index<'t> {
         })
     }
 
-    /// The memory of a node before an event. The snapshot at a crash shows its disk instead.
+    /// The memory of a node before an event.
     pub(super) fn view(&self, node: NodeId, before: EventId) -> Option<&'t NodeView> {
-        let is_crash =
-            |id| matches!(self.get(id).map(|it| &it.what), Some(EventKind::Crashed { .. }));
-        self.trace.events.iter().rev().find_map(|event| match &event.what {
-            EventKind::Viewed(view) if event.node == Some(node) && event.id < before => {
-                (!is_crash(event.id)).then_some(view)
-            }
+        let views = self.views.get(&node)?;
+        let earlier = &views[..views.partition_point(|(id, _)| *id < before)];
+        earlier.last().map(|(_, view)| *view)
+    }
+
+    /// The memory of a node before and after one of its steps.
+    pub(super) fn views_around(&self, step: &TraceEvent) -> Option<[&'t NodeView; 2]> {
+        let before = self.view(step.node?, origin(step))?;
+        let after = self.view(step.node?, EventId(step.id.0 + 1))?;
+        Some([before, after])
+    }
+
+    /// The role of a node after a step; `None` while it is down.
+    pub(super) fn standing_after(&self, node: NodeId, step: &'t TraceEvent) -> Option<Standing> {
+        let end = self.effects(step).filter(|effect| effect.at == step.at).last().unwrap_or(step);
+        let mut own = self.back_from(end.id).filter(|event| event.node == Some(node));
+        own.find_map(|event| match event.what {
+            EventKind::StateChanged(standing) => Some(Some(standing)),
+            EventKind::Crashed { .. } => Some(None),
             _ => None,
-        })
+        })?
     }
 
     /// The nodes that a violation is about: those of its evidence, and then the others that its
@@ -212,6 +281,11 @@ impl<'t> Index<'t> {
     pub(super) fn is_client(&self, node: NodeId) -> bool {
         self.trace.node_list.node_spec(node).is_client
     }
+}
+
+/// The event that has caused the effects of a step: its input, or a command.
+fn origin(step: &TraceEvent) -> EventId {
+    if is_input(step) { step.id } else { step.cause.unwrap_or(step.id) }
 }
 
 /// A client's operation.

@@ -1,27 +1,33 @@
-//! The proof of a violation: one claim, and only the events that it refers to.
+//! The account of a failure: one list of steps, which ends with the contradiction.
 //!
 //! ```text
-//! violation ──claim──> two sides ──paths, faults, sentences──> Proof ──page──> SVG
+//! violation ──claim──> sides ──select──> steps ──row──> Account ──> text, picture, story
 //! ```
 //!
-//! `attempts` has the claim and the paths of a liveness property. `experiments` adds to a trace
-//! what other runs of its seed show.
+//! `select` takes the steps from `paths`, `stuck` and `faults`. `experiments` adds to a trace what
+//! other runs of its seed show. An `outage` has a figure of its own.
 
-mod attempts;
 mod claim;
+mod contents;
 mod experiments;
 mod faults;
 mod index;
 mod outage;
-mod page;
 mod paths;
 mod phrases;
-mod sentences;
+mod picture;
+mod row;
+mod select;
+mod states;
+mod stuck;
+#[cfg(test)]
+mod tests;
+mod text;
 
 pub use experiments::{
     declare_without_fault, declare_without_mutant, declare_write, writes_to_follow,
 };
-pub(crate) use page::Picture;
+pub(crate) use row::{Row, Tone};
 
 use std::collections::BTreeSet;
 
@@ -29,210 +35,133 @@ use sim_engine::{EventId, EventKind, Instant, InvariantKind, Meaning, NodeId, Tr
 
 use crate::preset::{Detail, Preset};
 use crate::report::{Report, shows_at, violations};
-use crate::sort::Sort;
 use crate::story::words;
-use claim::{Claim, Form, Side};
+use claim::{Claim, Form};
 use experiments::Twin;
-use faults::Band;
 use index::Index;
-use paths::{Depth, Paths, is_loss};
-use sentences::Sentence;
+use select::Selection;
+use states::States;
 
-/// A proof has the first of these depths at which it stays within the two limits below.
-const DEPTHS: [Depth; 7] = [
-    Depth { hops: 8, has_rounds: true },
-    Depth { hops: 6, has_rounds: true },
-    Depth { hops: 4, has_rounds: true },
-    Depth { hops: 4, has_rounds: false },
-    Depth { hops: 3, has_rounds: false },
-    Depth { hops: 2, has_rounds: false },
-    Depth { hops: 1, has_rounds: false },
-];
-const STEPS_MAX: usize = 18;
-const LANES_MAX: usize = 6;
+/// With faults at more times than this, a run is no story that a timeline could tell.
+const FAULTS_MAX: usize = 4;
 
-/// A violation with its evidence.
-#[derive(Debug)]
-pub(crate) struct Proof<'t> {
-    index: Index<'t>,
-    violated: &'t TraceEvent,
-    is_liveness: bool,
-    sides: Vec<Side<'t>>,
-    paths: Paths<'t>,
-    bands: Vec<Band<'t>>,
-    sentences: Vec<Sentence<'t>>,
-}
-
-/// A sentence of a proof with its time.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Line {
+/// A violation with the steps that have led to it.
+#[derive(Clone, Debug)]
+pub(crate) struct Account {
+    pub(crate) invariant: &'static str,
+    pub(crate) why: String,
+    /// The event with which the violation is complete, and its time.
+    pub(crate) event: EventId,
     pub(crate) at: Instant,
-    pub(crate) text: String,
+    pub(crate) rows: Vec<Row>,
+    /// What contradicts each other, or what is awaited.
+    sides: Vec<SideRow>,
+    is_liveness: bool,
+    states: States,
+    /// The timers of the nodes that are stuck, and how the twin ends.
+    remarks: Vec<String>,
 }
 
-impl<'t> Proof<'t> {
-    /// The proof of the violation of an invariant.
-    pub(crate) fn of(report: &'t Report, invariant: &str) -> Option<Self> {
-        let kind = report.info(invariant).map(|info| info.kind);
-        Self::in_trace(&report.trace, invariant, kind == Some(InvariantKind::Liveness))
-    }
+/// A side of the violation, with the position of its row.
+#[derive(Clone, Debug)]
+struct SideRow {
+    row: usize,
+    node: NodeId,
+    /// `None` if only the message of the violation says what is wrong with the row.
+    text: Option<String>,
+}
 
-    /// The proof that is the figure of a failure, or of a violation without a lesson.
-    pub(crate) fn as_figure(report: &'t Report) -> Option<Self> {
+impl Account {
+    /// The account of a failure. A violation that a scenario teaches has a story instead.
+    pub(crate) fn of_failure(report: &Report, detail: Detail) -> Option<Self> {
         let is_failure = report.unexpected_violation().is_some() || report.subject.is_some();
-        let is_wanted = report.detail == Detail::Lesson && (is_failure || !has_lesson(report));
-        let invariant = invariant(report).filter(|_| is_wanted)?;
-        Self::of(report, invariant).filter(|proof| !proof.sides.is_empty())
+        let is_unscripted = || report.mutant.is_some() || has_many_faults(&report.trace);
+        let invariant = invariant(report)?;
+        if !is_failure && (has_lesson(report) || !is_unscripted()) {
+            return None;
+        }
+        Self::of(report, invariant, detail).filter(|account| !account.sides.is_empty())
     }
 
-    fn in_trace(trace: &'t Trace, invariant: &str, is_liveness: bool) -> Option<Self> {
-        let (violated, _) = violations(trace).find(|(_, name)| *name == invariant)?;
+    /// The account of the violation of an invariant.
+    pub(crate) fn of(report: &Report, invariant: &str, detail: Detail) -> Option<Self> {
+        let kind = report.info(invariant).map_or(InvariantKind::Safety, |info| info.kind);
+        Self::in_trace(&report.trace, invariant, kind, detail)
+    }
+
+    fn in_trace(trace: &Trace, name: &str, kind: InvariantKind, detail: Detail) -> Option<Self> {
+        let (violated, invariant) = violations(trace).find(|(_, own)| *own == name)?;
+        let EventKind::Violated { why, .. } = &violated.what else { return None };
         let index = Index::until(trace, claim::end(trace, violated));
-        let is_liveness = is_liveness && attempts::is_waiting(&index, violated);
-        let claim = if is_liveness {
-            attempts::claim(&index, violated)
+        let is_liveness = kind == InvariantKind::Liveness && stuck::is_waiting(&index, violated);
+        let claim =
+            if is_liveness { stuck::claim(&index, violated) } else { Claim::of(&index, violated) };
+        let mut selection = if is_liveness {
+            Selection::of_wait(&index, &claim, violated)
         } else {
-            Claim::of(&index, violated)
+            Selection::of_contradiction(&index, &claim, violated)
         };
-        let mut paths = Paths::default();
-        for depth in DEPTHS {
-            paths = if is_liveness {
-                attempts::paths(&index, &claim, depth)
-            } else {
-                Paths::of(&index, &claim, depth)
-            };
-            if paths.steps.len() <= STEPS_MAX && paths.nodes().len() <= LANES_MAX {
-                break;
-            }
+        if detail == Detail::Full {
+            selection.add_all(&index, violated);
         }
-        for loss in faults::further(&index, violated).into_iter().filter(|event| is_loss(event)) {
-            paths.add_message(&index, loss, None);
+        let mut rows = row::all(&index, &selection, is_liveness);
+        let sides = mark_sides(&index, &claim, &mut rows);
+        let timers = selection.stuck.iter().filter_map(|node| stuck::timers(&index, *node));
+        let twin = Twin::of(trace, violated).map(|twin| twin.sentence.to_owned());
+        let complete = shows_at(trace, violated).unwrap_or(violated);
+        Some(Self {
+            invariant,
+            why: why.clone(),
+            event: complete.id,
+            at: complete.at,
+            rows,
+            sides,
+            is_liveness,
+            states: States::of(&index, &claim, &selection),
+            remarks: timers.chain(twin).collect(),
+        })
+    }
+
+    /// The heading of what follows the rows.
+    fn ending(&self) -> &'static str {
+        match self.sides.len() {
+            _ if self.is_liveness => "At the time limit",
+            1 => "The violation",
+            _ => "The contradiction",
         }
-        let on_paths: BTreeSet<EventId> = paths.steps.keys().copied().collect();
-        add_leaders(&index, &mut paths);
-        // The boxes of these steps say enough.
-        let mut quiet: BTreeSet<EventId> =
-            paths.steps.keys().copied().filter(|id| !on_paths.contains(id)).collect();
-        // The evidence of an overlap can come later than its begin, but no cause can.
-        let at = shows_at(trace, violated).unwrap_or(violated).at;
-        let mut bands = faults::of(&index, &paths, &claim.sides, violated);
-        bands.retain(|band| band.began.at <= at);
-        for band in bands.iter().filter(|band| band.is_crash()) {
-            for step in [Some(band.began), band.ended].into_iter().flatten() {
-                paths.add_event(&index, step, None);
-            }
-        }
-        // It may be far from the paths, so it brings no faults with it.
-        let is_first_effect = |event: &&TraceEvent| {
-            trace.meanings(event).iter().any(|meaning| matches!(meaning, Meaning::Diverges(_)))
-        };
-        if let Some(step) = index.events.iter().copied().find(is_first_effect) {
-            let known: BTreeSet<EventId> = paths.steps.keys().copied().collect();
-            paths.add_event(&index, step, None);
-            paths.add_message(&index, step, None);
-            quiet.extend(paths.steps.keys().filter(|id| !known.contains(id)));
-        }
-        let mut sentences = sentences::of(&index, &claim, &paths, &quiet, is_liveness);
-        sentences.retain(|sentence| sentence.step.at <= at);
-        Some(Self { index, violated, is_liveness, sides: claim.sides, paths, bands, sentences })
     }
 
-    /// From top to bottom: the first client, the servers, and the other clients.
-    fn lanes(&self) -> Vec<NodeId> {
-        let mut nodes: BTreeSet<NodeId> = self.paths.nodes();
-        nodes.extend(self.sides.iter().map(|side| side.node));
-        nodes.extend(self.bands.iter().flat_map(|band| &band.nodes));
-        let steps = self.paths.steps.values();
-        let first_client =
-            steps.filter_map(|(step, _)| step.node).find(|id| self.index.is_client(*id));
-        let mut lanes = Vec::from_iter(nodes);
-        lanes.order_by(|node| (Some(*node) != first_client, self.index.is_client(*node)));
-        lanes
-    }
-
-    fn why(&self) -> &'t str {
-        if let EventKind::Violated { why, .. } = &self.violated.what { why } else { "" }
-    }
-
-    /// How the run ends without the mutant, or without a fault.
-    fn twin(&self) -> Option<Twin<'t>> {
-        Twin::of(self.index.trace, self.violated)
-    }
-
-    /// Its faults, sentences and sides in the order of time, and then the violation.
-    pub(crate) fn lines(&self) -> Vec<Line> {
-        let line = |event: &TraceEvent, text: String| (event.id, Line { at: event.at, text });
-        let faults = self.bands.iter().map(|band| line(band.began, band.clause.clone()));
-        let further = faults::further(&self.index, self.violated).into_iter();
-        let faults = faults.chain(further.filter_map(|event| {
-            let told = crate::story::faults::told(self.index.trace, &[event]).pop()?;
-            Some(line(event, told.clause))
-        }));
-        let sentences = self
-            .sentences
-            .iter()
-            .map(|sentence| line(sentence.step, sentence.text.trim_end_matches('.').to_owned()));
-        let sides = self.sides.iter().filter_map(|side| {
-            let text = match side.form {
-                Form::Predicate => format!("{}: {}", self.index.name(side.node), side.value),
-                Form::Sentence => side.value.trim_end_matches('.').to_owned(),
-                Form::Violation => return None,
-            };
-            Some(line(side.event, text))
-        });
-        let mut lines: Vec<(EventId, Line)> = faults.chain(sentences).chain(sides).collect();
-        lines.order_by(|(id, line)| (line.at, *id));
-        let at = shows_at(self.index.trace, self.violated).unwrap_or(self.violated).at;
-        let earlier = lines.into_iter().map(|(_, line)| line).filter(|line| line.at <= at);
-        earlier.chain([Line { at, text: self.why().to_owned() }]).collect()
-    }
-
-    /// Its lines, each after its time.
+    /// The first line of each row and then the violation, each after its time.
     pub(crate) fn texts(&self) -> Vec<String> {
-        let text = |line: Line| format!("{}: {}", words::moment(line.at), line.text);
-        self.lines().into_iter().map(text).collect()
+        let rows = self.rows.iter().map(|row| (row.at, row.summary()));
+        let all = rows.chain([(self.at, self.why.clone())]);
+        all.map(|(at, text)| format!("{}: {text}", words::moment(at))).collect()
     }
 }
 
-/// Adds the step in which each drawn server has last begun to lead before it takes part, and those
-/// in which it begins or ceases to lead afterward.
-fn add_leaders<'t>(index: &Index<'t>, paths: &mut Paths<'t>) {
-    const CHANGES_MAX: usize = 2;
-    let Some(last) = paths.steps.keys().next_back().copied() else { return };
-    for node in paths.nodes() {
-        let Some(first) = paths.steps.values().find(|(step, _)| step.node == Some(node)) else {
-            continue;
+fn mark_sides<'t>(index: &Index<'t>, claim: &Claim<'t>, rows: &mut [Row]) -> Vec<SideRow> {
+    let mut sides = Vec::new();
+    for side in &claim.sides {
+        let step = index.step_of(side.event);
+        let Some(row) = rows.iter().position(|row| row.event == step.id) else { continue };
+        rows[row].is_side = true;
+        let text = match side.form {
+            Form::Predicate => Some(format!("{}: {}", index.name(side.node), side.value)),
+            Form::Sentence => Some(side.value.clone()),
+            Form::Violation => None,
         };
-        let first = first.0.id;
-        let mut leads = None;
-        let mut changes: Vec<&TraceEvent> = Vec::new();
-        let own = index.events.iter().copied().filter(|event| event.node == Some(node));
-        for event in own.take_while(|event| event.id < last) {
-            let EventKind::StateChanged(standing) = event.what else { continue };
-            let now = standing.leads.then_some(standing.epoch);
-            if std::mem::replace(&mut leads, now) == now {
-                continue;
-            }
-            if event.id < first {
-                changes.clear();
-            }
-            // The head of its lane has the role with which a node begins.
-            let is_news = event.at > Instant::ZERO && (event.id > first || standing.leads);
-            changes.extend(is_news.then_some(event));
-        }
-        for event in changes.into_iter().rev().take(CHANGES_MAX) {
-            paths.add_event(index, event, None);
-        }
+        sides.push(SideRow { row, node: side.node, text });
     }
+    sides
 }
 
-/// The invariant whose violation is proved: the first unexpected one, or that of the lesson. Of the
+/// The invariant whose violation is told: the first unexpected one, or that of the lesson. Of the
 /// others, one that the mutant has caused comes first, and then one that states its evidence.
-pub(crate) fn invariant(report: &Report) -> Option<&'static str> {
+fn invariant(report: &Report) -> Option<&'static str> {
     if let Some((name, _)) = report.unexpected_violation() {
         return Some(name);
     }
-    if report.subject.is_some() || has_lesson(report) {
+    if report.subject.is_some() {
         return report.explained_violation().map(|(_, name)| name);
     }
     let trace = &report.trace;
@@ -253,34 +182,58 @@ fn has_lesson(report: &Report) -> bool {
     })
 }
 
-/// The figure of a run, if that is a proof. With [`Preset::Steps`], each picture adds a sentence.
-pub(crate) fn pictures(report: &Report, preset: Preset) -> Option<Vec<Picture>> {
-    outage::pictures(report, preset)
-        .or_else(|| Some(page::pictures(report, &Proof::as_figure(report)?, preset)))
+fn has_many_faults(trace: &Trace) -> bool {
+    let begins = trace.events.iter().filter(|event| faults::is_begin(event));
+    let times: BTreeSet<Instant> = begins.map(|event| event.at).collect();
+    times.len() > FAULTS_MAX
+}
+
+/// The figure of an outage or a failure. With [`Preset::Steps`], it has several pages.
+pub(crate) fn pictures(report: &Report, preset: Preset) -> Option<Vec<String>> {
+    if report.detail == Detail::Full {
+        return None;
+    }
+    outage::pictures(report, preset).or_else(|| {
+        let account = Account::of_failure(report, Detail::Lesson)?;
+        Some(picture::pages(report, &account, preset))
+    })
+}
+
+/// The rows of a failure as plain text, in the current language.
+pub fn rows(report: &Report) -> Option<String> {
+    let account = Account::of_failure(report, report.detail)?;
+    Some(account.text(&|_, text| text.to_owned()))
 }
 
 /// Explains a violation in a few sentences, oldest first. Empty if there is none.
 pub fn why(trace: &Trace, invariant: &str) -> Vec<String> {
-    Proof::in_trace(trace, invariant, false).map(|proof| proof.texts()).unwrap_or_default()
+    let account = Account::in_trace(trace, invariant, InvariantKind::Safety, Detail::Lesson);
+    account.map(|account| account.texts()).unwrap_or_default()
 }
 
-/// The events of a proof, for tests.
+/// The events of the rows of a failure, for tests.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Drawn {
     /// The node and the value of each side.
     pub sides: Vec<(NodeId, String)>,
-    /// The drawn steps, and the ends of the drawn messages and faults.
+    /// The event of each row.
     pub events: Vec<EventId>,
-    /// The times of the faults and of the sentences.
+    /// The times of the faults and commands.
     pub causes: Vec<Instant>,
 }
 
-/// What the figure of a run draws, if it is a proof.
+/// What the figure of a run draws, if it has rows.
 pub fn drawn(report: &Report) -> Option<Drawn> {
-    let proof = Proof::as_figure(report)?;
-    let sides = proof.sides.iter().map(|side| (side.node, side.value.clone())).collect();
-    let faults = proof.bands.iter().map(|band| band.began.at);
-    let causes = faults.chain(proof.sentences.iter().map(|sentence| sentence.step.at)).collect();
-    Some(Drawn { sides, events: page::column_events(&proof).into_keys().collect(), causes })
+    if report.detail == Detail::Full {
+        return None;
+    }
+    let account = Account::of_failure(report, Detail::Lesson)?;
+    let value = |side: &SideRow| side.text.clone().unwrap_or_else(|| account.why.clone());
+    let faults = account.rows.iter().filter(|row| row.is_fault);
+    Some(Drawn {
+        sides: account.sides.iter().map(|side| (side.node, value(side))).collect(),
+        events: account.rows.iter().map(|row| row.event).collect(),
+        causes: faults.map(|row| row.at).collect(),
+    })
 }

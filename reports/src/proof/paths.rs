@@ -1,86 +1,48 @@
-//! Provenance: the steps and messages through which the values of a claim came about.
+//! Provenance: the steps through which the values of a claim came about.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, EventKind, NodeId, TraceEvent};
 
 use super::claim::{Claim, Side};
-use super::index::{Index, Write};
-
-/// The number of a value, which selects its color; `None` for what only accompanies the values.
-pub(crate) type Hue = Option<u8>;
+use super::index::{Index, Write, is_loss, is_routine, kind, receiver};
 
 /// The values of one step that get a path of their own.
 const WRITES_MAX: usize = 2;
-/// The other receivers of a broadcast that are drawn.
-const SIBLINGS_MAX: usize = 2;
+/// The earlier replies of one decision that are shown.
+const COUNTED_MAX: usize = 3;
+/// The syncs and timers through which a step can continue an earlier one.
+const WAITS_MAX: usize = 3;
 
-/// A drawn message.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Arrow<'t> {
-    /// The step that has sent it.
-    pub(crate) from: &'t TraceEvent,
-    pub(crate) sent: &'t TraceEvent,
-    /// Its arrival or its loss.
-    pub(crate) end: &'t TraceEvent,
-    pub(crate) hue: Hue,
-}
-
-/// The part of a run that a proof refers to.
-#[derive(Debug, Default)]
-pub(crate) struct Paths<'t> {
-    /// The inputs of the steps, by their ids.
-    pub(crate) steps: BTreeMap<EventId, (&'t TraceEvent, Hue)>,
-    /// By the ids of their ends.
-    pub(crate) arrows: BTreeMap<EventId, Arrow<'t>>,
-    /// The values in the order of their colors; `None` for a side that is no write.
-    values: Vec<Option<Write>>,
-    /// The color of each side.
-    pub(crate) hues: Vec<Hue>,
-}
-
-/// How much of its causes a proof shows.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Depth {
-    /// The messages of a path.
-    pub(super) hops: usize,
-    /// Whether the other requests of a round are shown, with their replies.
-    pub(super) has_rounds: bool,
+/// Steps of a run, by the ids of their inputs.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Paths<'t> {
+    pub(super) steps: BTreeMap<EventId, &'t TraceEvent>,
 }
 
 impl<'t> Paths<'t> {
-    pub(super) fn of(index: &Index<'t>, claim: &Claim<'t>, depth: Depth) -> Self {
+    /// The sides, and the way of their messages and values for so many hops.
+    pub(super) fn of(index: &Index<'t>, claim: &Claim<'t>, hops: usize) -> Self {
         let mut paths = Self::default();
         let writes: Vec<Vec<Write>> = claim.sides.iter().map(|side| writes(index, side)).collect();
         for (side, writes) in claim.sides.iter().zip(&writes) {
-            // Both sides can depend on one write, but they have different colors.
-            let own = writes.last().copied().filter(|write| !paths.values.contains(&Some(*write)));
-            let hue = paths.hue_of(side.write.or(own));
-            paths.hues.push(hue);
-        }
-        for write in writes.concat() {
-            paths.hue_of(Some(write));
-        }
-        for (side, hue) in claim.sides.iter().zip(paths.hues.clone()) {
-            paths.add_event(index, side.event, hue);
-            paths.follow_triggers(index, side.event, hue, depth);
+            paths.add_event(index, side.event);
+            paths.follow_triggers(index, side.event, hops);
             if let Some(end) = index.end_of(side.event) {
-                paths.add_message(index, end, hue);
+                paths.add_message(index, end);
             }
-        }
-        for (side, writes) in claim.sides.iter().zip(&writes) {
             for write in writes {
-                paths.follow_write(index, *write, side.node, side.event.id, depth.hops);
+                paths.follow_write(index, *write, side.node, side.event.id, hops);
             }
         }
         // Two sides need nothing that has ended before their paths begin.
         let first = paths.steps.keys().next().copied().filter(|_| claim.sides.len() > 1);
         let others = claim.others.iter().filter(|event| first.is_none_or(|first| event.id > first));
-        for event in others.rev().take(depth.hops / 2) {
-            paths.add_event(index, event, None);
+        for event in others.rev().take(hops / 2) {
+            paths.add_event(index, event);
             // A request and its reply, or else the message that has caused the event.
-            let hops = if index.operation(event).is_some() { depth.hops.min(4) } else { 1 };
-            paths.follow_triggers(index, event, None, Depth { hops, has_rounds: false });
+            let hops = if index.operation(event).is_some() { hops.min(4) } else { 1 };
+            paths.follow_triggers(index, event, hops);
         }
         if let Some(last) = claim.sides.iter().map(|side| side.event.id).max() {
             for write in writes.concat() {
@@ -90,45 +52,21 @@ impl<'t> Paths<'t> {
         paths
     }
 
-    /// The events of a claim, each with the message that has caused it.
-    pub(super) fn of_events(index: &Index<'t>, claim: &Claim<'t>, depth: Depth) -> Self {
-        let mut paths = Self::default();
-        let hue = paths.hue_of(None);
-        paths.hues.push(hue);
-        let sides = claim.sides.iter().map(|side| (side.event, hue));
-        let others = claim.others.iter().rev().take(depth.hops / 2).map(|event| (*event, None));
-        for (event, hue) in sides.chain(others) {
-            paths.add_event(index, event, hue);
-            paths.add_message(index, index.step_of(event), hue);
-        }
-        paths
-    }
-
-    fn hue_of(&mut self, write: Option<Write>) -> Hue {
-        let known = self.values.iter().position(|value| write.is_some() && *value == write);
-        let position = known.unwrap_or_else(|| {
-            self.values.push(write);
-            self.values.len() - 1
-        });
-        position.try_into().ok()
-    }
-
     /// The nodes that take part.
     pub(super) fn nodes(&self) -> BTreeSet<NodeId> {
-        let receivers = self.arrows.values().filter_map(|arrow| match arrow.sent.what {
-            EventKind::Sent { to, .. } => Some(to),
-            _ => None,
-        });
-        self.steps.values().filter_map(|(step, _)| step.node).chain(receivers).collect()
+        self.steps.values().filter_map(|step| step.node).collect()
+    }
+
+    pub(super) fn add_step(&mut self, step: &'t TraceEvent) {
+        self.steps.insert(step.id, step);
     }
 
     /// Adds the step of an event. An operation comes with its invocation.
-    pub(super) fn add_event(&mut self, index: &Index<'t>, event: &'t TraceEvent, hue: Hue) {
-        let invoked = index.operation(event).map(|call| call.invoked);
-        for step in invoked.into_iter().chain([index.step_of(event)]) {
-            let (_, known) = self.steps.entry(step.id).or_insert((step, hue));
-            *known = known.or(hue);
+    pub(super) fn add_event(&mut self, index: &Index<'t>, event: &'t TraceEvent) {
+        if let Some(call) = index.operation(event) {
+            self.add_step(call.invoked);
         }
+        self.add_step(index.step_of(event));
     }
 
     /// Adds a message by its arrival or loss. Returns the event that has sent it.
@@ -136,18 +74,11 @@ impl<'t> Paths<'t> {
         &mut self,
         index: &Index<'t>,
         end: &'t TraceEvent,
-        hue: Hue,
     ) -> Option<&'t TraceEvent> {
         let sent = index.sent(end)?;
-        // A message that carries a value of the claim has its color.
-        let is_carried = |value: &Option<Write>| index.carried(sent).any(|own| Some(own) == *value);
-        let is_own = hue.is_some_and(|hue| is_carried(&self.values[usize::from(hue)]));
-        let carried = self.values.iter().rposition(is_carried).filter(|_| !is_own);
-        let hue = carried.and_then(|position| position.try_into().ok()).or(hue);
-        self.arrows.entry(end.id).or_insert(Arrow { from: index.step_of(sent), sent, end, hue });
-        self.add_event(index, sent, hue);
-        if matches!(end.what, EventKind::Delivered { .. }) {
-            self.add_event(index, end, hue);
+        self.add_event(index, sent);
+        if !is_loss(end) {
+            self.add_step(end);
         }
         Some(sent)
     }
@@ -157,21 +88,14 @@ impl<'t> Paths<'t> {
         &mut self,
         index: &Index<'t>,
         event: &'t TraceEvent,
-        hue: Hue,
-        depth: Depth,
+        hops: usize,
     ) {
         let began = index.operation(event).map(|call| call.invoked.id);
         let mut step = index.step_of(event);
-        for _ in 0..depth.hops {
-            let Some(sent) = self.add_message(index, input_behind(index, step), hue) else {
-                return;
-            };
-            let request = input_behind(index, index.step_of(sent));
-            if depth.has_rounds
-                && let Some(request) = index.sent(request).filter(|sent| sent.node == step.node)
-            {
-                self.add_round(index, request, event.id, hue);
-            }
+        for _ in 0..hops {
+            let input = input_behind(index, step);
+            self.add_step(input);
+            let Some(sent) = self.add_message(index, input) else { return };
             step = index.step_of(sent);
             // The requests of a client begin with its operation, whatever has triggered them.
             let is_of_client = step.node.is_some_and(|node| index.is_client(node));
@@ -180,7 +104,7 @@ impl<'t> Paths<'t> {
             };
             let invoked = index.back_from(sent.id).take_while(|_| is_of_client).find(is_invoked);
             if let Some(invoked) = invoked {
-                self.add_event(index, invoked, hue);
+                self.add_step(invoked);
             }
             if began.max(invoked.map(|event| event.id)).is_some_and(|began| step.id <= began) {
                 return;
@@ -188,22 +112,32 @@ impl<'t> Paths<'t> {
         }
     }
 
-    /// Adds the requests that were sent together with one: those that were answered before `until`,
-    /// or else those that were lost.
-    fn add_round(&mut self, index: &Index<'t>, request: &'t TraceEvent, until: EventId, hue: Hue) {
-        let is_sibling =
-            |other: &&TraceEvent| other.id != request.id && kind(other) == kind(request);
-        let siblings = index.effects(index.step_of(request)).filter(is_sibling);
-        let ends: Vec<&TraceEvent> = siblings.filter_map(|sent| index.end_of(sent)).collect();
-        let reply = |arrival: &'t TraceEvent| {
-            let mut replies = index.effects(arrival).filter(|sent| receiver(sent) == request.node);
-            let end = index.end_of(replies.next()?)?;
-            (end.id <= until && matches!(end.what, EventKind::Delivered { .. })).then_some(end)
+    /// Adds the votes or replies that a step has counted besides its own message: those of the
+    /// same kind since the request. They can be copies, or belong to an earlier request.
+    pub(super) fn add_counted(&mut self, index: &Index<'t>, step: &'t TraceEvent) {
+        let last = input_behind(index, step);
+        let Some(reply) = index.sent(last) else { return };
+        let request = index.sent(input_behind(index, index.step_of(reply)));
+        let is_role = |event: &&TraceEvent| {
+            event.node == last.node && matches!(event.what, EventKind::StateChanged(_))
         };
-        let answered = ends.iter().filter_map(|arrival| Some(vec![*arrival, reply(arrival)?]));
-        let lost = ends.iter().filter(|end| is_loss(end) && end.id <= until).map(|end| vec![*end]);
-        for end in answered.chain(lost).take(SIBLINGS_MAX).flatten() {
-            self.add_message(index, end, hue);
+        let since = match request.filter(|request| request.node == last.node) {
+            Some(request) => request,
+            // Some votes are sent without a request.
+            None if index.effects(step).any(|effect| is_role(&effect)) => {
+                let Some(role) = index.back_from(last.id).find(is_role) else { return };
+                role
+            }
+            None => return,
+        };
+        let earlier = index.back_from(last.id).skip(1).take_while(|event| event.id > since.id);
+        let counted = earlier.filter(|event| {
+            let is_alike = index.sent(event).is_some_and(|sent| kind(sent) == kind(reply));
+            is_alike && event.node == last.node && !is_loss(event)
+        });
+        self.add_message(index, last);
+        for arrival in counted.take(COUNTED_MAX) {
+            self.add_message(index, arrival);
         }
     }
 
@@ -216,27 +150,25 @@ impl<'t> Paths<'t> {
         mut until: EventId,
         hops: usize,
     ) {
-        let hue = self.hue_of(Some(write));
         let is_origin = |event: &&TraceEvent| {
             matches!(&event.what, EventKind::Invoked { operation, .. }
                 if super::index::written(operation) == Some(write))
         };
         let Some(origin) = index.back_from(until).find(is_origin) else { return };
-        self.add_event(index, origin, hue);
+        self.add_step(origin);
         for _ in 0..hops {
-            let arrival =
-                first_arrival(index, write, node, until).filter(|_| Some(node) != origin.node);
-            let Some(sent) = arrival.and_then(|end| self.add_message(index, end, hue)) else {
+            if Some(node) == origin.node {
                 return;
-            };
+            }
+            let arrival = first_arrival(index, write, node, until);
+            let Some(sent) = arrival.and_then(|end| self.add_message(index, end)) else { return };
             node = sent.node.unwrap_or(node);
             until = sent.id;
         }
     }
 
-    /// Shows for each server of the proof how it has got a value, or how it has missed it.
+    /// Shows for each server of the paths how it has got a value, or how it has missed it.
     fn add_whereabouts(&mut self, index: &Index<'t>, write: Write, until: EventId) {
-        let hue = self.hue_of(Some(write));
         let nodes = self.nodes();
         for node in nodes.iter().copied().filter(|node| !index.is_client(*node)) {
             let is_missed = |end: &&TraceEvent| {
@@ -247,7 +179,7 @@ impl<'t> Paths<'t> {
             let end = first_arrival(index, write, node, until).or_else(missed);
             let sender = |end: &TraceEvent| index.sent(end)?.node;
             if let Some(end) = end.filter(|end| sender(end).is_some_and(|id| nodes.contains(&id))) {
-                self.add_message(index, end, hue);
+                self.add_message(index, end);
             }
         }
     }
@@ -268,15 +200,42 @@ fn writes<'t>(index: &Index<'t>, side: &Side<'t>) -> Vec<Write> {
     writes.split_off(writes.len().saturating_sub(WRITES_MAX))
 }
 
-/// The input that has led to a step: the end of a sync continues the step that has written.
+/// The input that has led to a step. The end of a sync continues the step that has written. A timer
+/// continues a step that has read a message, as a task does that sleeps between request and reply.
 fn input_behind<'t>(index: &Index<'t>, step: &'t TraceEvent) -> &'t TraceEvent {
-    if !matches!(step.what, EventKind::Synced { .. }) {
-        return step;
+    let mut nearest = step;
+    let mut input = step;
+    for _ in 0..WAITS_MAX {
+        let Some(earlier) = began_wait(index, input) else { break };
+        let is_sync = matches!(input.what, EventKind::Synced { .. });
+        input = index.step_of(earlier);
+        if index.sent(input).is_some_and(|sent| !is_routine(sent)) {
+            return input;
+        }
+        if is_sync && nearest.id == step.id {
+            nearest = input;
+        }
     }
-    let is_write = |event: &&TraceEvent| {
-        event.node == step.node && matches!(event.what, EventKind::Written { .. })
-    };
-    index.back_from(step.id).find(is_write).map_or(step, |write| index.step_of(write))
+    nearest
+}
+
+/// The write for which a sync ends, or the setting of a timer that expires.
+fn began_wait<'t>(index: &Index<'t>, input: &TraceEvent) -> Option<&'t TraceEvent> {
+    let mut own = index.back_from(input.id).filter(|event| event.node == input.node);
+    match input.what {
+        EventKind::Synced { .. } => {
+            own.find(|event| matches!(event.what, EventKind::Written { .. }))
+        }
+        EventKind::TimerFired { timer, waited } => {
+            let mut recent = own.take_while(|event| input.at.since(event.at) <= waited);
+            recent.find(|event| {
+                let is_set =
+                    matches!(event.what, EventKind::TimerSet { timer: own, .. } if own == timer);
+                is_set && input.at.since(event.at) == waited
+            })
+        }
+        _ => None,
+    }
 }
 
 /// The first message that has brought a value to a node.
@@ -293,16 +252,4 @@ fn first_arrival<'t>(
 
 fn carries(index: &Index<'_>, sent: &TraceEvent, write: Write) -> bool {
     index.carried(sent).any(|own| own == write)
-}
-
-pub(super) const fn is_loss(end: &TraceEvent) -> bool {
-    matches!(end.what, EventKind::Dropped { .. })
-}
-
-pub(super) const fn receiver(sent: &TraceEvent) -> Option<NodeId> {
-    if let EventKind::Sent { to, .. } = sent.what { Some(to) } else { None }
-}
-
-const fn kind(sent: &TraceEvent) -> Option<&'static str> {
-    if let EventKind::Sent { kind, .. } = sent.what { Some(kind) } else { None }
 }

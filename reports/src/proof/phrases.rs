@@ -1,11 +1,9 @@
 //! Events and states in a few words.
 
-use sim_engine::{
-    CrashCause, Ending, EventId, EventKind, NodeId, NodeView, Operation, Reply, Standing,
-    TraceEvent,
-};
+use sim_engine::{CrashCause, Ending, EventKind, NodeView, Operation, Reply, Standing, TraceEvent};
 
 use super::index::{Call, Index};
+use crate::lang::{self, fragment, translate};
 use crate::story::words;
 use crate::timeline::one_line;
 
@@ -28,6 +26,12 @@ pub(super) fn result(ending: &Ending) -> String {
 /// `read x → nil`.
 pub(super) fn completed(operation: &Operation, ending: &Ending) -> String {
     format!("{operation} → {}", result(ending))
+}
+
+/// Words, and then values that are the same in every language.
+pub(super) fn with_values(words: &str, values: &str) -> String {
+    let colon = if lang::current().is_some() { "：" } else { ": " };
+    fragment(format!("{}{colon}{}", translate(words), translate(&fragment(values.to_owned()))))
 }
 
 impl Call<'_> {
@@ -87,17 +91,6 @@ impl Index<'_> {
         let EventKind::Fact(fact) = &event.what else { return None };
         Some(words::fill(fact.caption.as_ref()?, event.node?, &self.trace.node_list))
     }
-
-    /// How the state of a node differs between two events: `term 2 → 1`.
-    pub(super) fn changes(&self, node: NodeId, earlier: EventId, later: EventId) -> Vec<String> {
-        let (Some(before), Some(after)) = (self.view(node, earlier), self.view(node, later)) else {
-            return Vec::new();
-        };
-        let changed = differences(before, after).into_iter();
-        changed
-            .map(|Difference { name, values: [old, new] }| format!("{name}: {old} → {new}"))
-            .collect()
-    }
 }
 
 /// A part of the state in two views.
@@ -108,7 +101,7 @@ pub(super) struct Difference {
 }
 
 /// The first entry of the logs that differs.
-pub(super) fn differing_entry(one: &NodeView, other: &NodeView) -> Option<Difference> {
+fn differing_entry(one: &NodeView, other: &NodeView) -> Option<Difference> {
     let views = [one, other];
     let entry = |view: &NodeView, index: u64| {
         let cell = view.cells.iter().find(|cell| cell.index == index);

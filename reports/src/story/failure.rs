@@ -1,45 +1,46 @@
-//! The story of a failure: a violation that no caption of a scenario explains. It ends with
-//! the violation.
+//! The story of a failure is the list of its rows, and their messages are its causes.
 
-use sim_engine::{EventKind, Meaning, TraceEvent};
+use sim_engine::{Chain, ChainLink, EventKind, How, TraceEvent};
 
-use super::draft::{Draft, Kind};
-use super::episode;
-use super::scene::Scene;
-use crate::report::{Report, shows_at};
-use crate::sort::Sort;
+use super::{Story, StoryStep};
+use crate::lang::{fragment, translate};
+use crate::proof::Account;
+use crate::report::main_clause;
 
-/// The minimum score of a witness.
-const WITNESS: i32 = 99;
+/// The score of a row. A page that has no room for all captions keeps the later ones.
+const SCORE: i32 = 100;
 
-/// The event at which a failure shows. A history is checked after the run, but it is
-/// inconsistent from its last witness on, and writes are lost with their last copy.
-pub(super) fn find<'a>(report: &Report, scene: &Scene<'a>) -> Option<&'a TraceEvent> {
-    let violation = scene.violation?;
-    let witness = scene.chain.witness.iter().max().and_then(|id| scene.causes.get(id).copied());
-    let reply = witness.filter(|event| {
-        scene.trace.meanings(violation).contains(&Meaning::InconsistentHistory)
-            && matches!(event.what, EventKind::Finished { .. })
+pub(super) fn story(account: &Account, failure: &TraceEvent) -> Story {
+    let why = main_clause(&account.why).unwrap_or(&account.why);
+    let violation = translate(&super::words::full_stop(&format!("Violation: {why}"))).into_owned();
+    let rows = account.rows.iter().map(|row| (row.at, row.event, row.node, row.summary()));
+    let all = rows.chain([(failure.at, failure.id, failure.node, violation)]);
+    let steps = all.zip(1..).map(|((at, event, node, sentence), number)| StoryStep {
+        number,
+        at,
+        event,
+        node,
+        sentence: fragment(sentence),
+        score: SCORE + i32::try_from(number).unwrap_or(0),
+        sign: None,
+        fault: None,
+        sources: vec![event],
+        subject: None,
+        has_count: false,
     });
-    let shown = reply.or_else(|| shows_at(scene.trace, violation));
-    let is_unexplained = report.unexpected_violation().is_some() && !scene.has_captions();
-    (is_unexplained || episode::is_needed(scene)).then(|| shown.unwrap_or(violation))
+    Story { steps: steps.collect(), untold: 0 }
 }
 
-/// Ends the story with the failure. Its causes are those of the proof.
-pub(super) fn focus(scene: &Scene<'_>, failure: &TraceEvent, drafts: &mut Vec<Draft>) {
-    drafts.retain_mut(|draft| {
-        if scene.violation.is_some_and(|event| event.id == draft.event) {
-            (draft.at, draft.event, draft.node) = (failure.at, failure.id, failure.node);
-            return true;
-        }
-        if draft.kind == Kind::Violation {
-            return draft.at < failure.at;
-        }
-        if scene.chain.witness.contains(&draft.event) {
-            draft.score = draft.score.max(WITNESS);
-        }
-        draft.at <= failure.at
+pub(super) fn chain(account: &Account, violation: &TraceEvent) -> Chain {
+    let links = account.rows.iter().filter_map(|row| {
+        Some(ChainLink { from: row.message?, to: row.event, how: How::Message, folded: 0 })
     });
-    drafts.order_by(Draft::order);
+    let links: Vec<ChainLink> = links.collect();
+    let messages = links.iter().map(|link| link.from);
+    let events = account.rows.iter().map(|row| row.event).chain(messages).collect();
+    let witness = match &violation.what {
+        EventKind::Violated { witness, .. } => witness.clone(),
+        _ => Vec::new(),
+    };
+    Chain { links, witness, events }
 }

@@ -7,6 +7,7 @@ use sim_engine::{
 };
 
 use super::{fault_words, words};
+use crate::lang::{fragment, template, translate, translate_if_known};
 use crate::sort::Sort;
 
 /// A fault or its end, on one node or on several at once.
@@ -14,8 +15,6 @@ use crate::sort::Sort;
 pub(crate) struct Told {
     pub(crate) at: Instant,
     pub(crate) events: Vec<EventId>,
-    /// As a part of a sentence, and as a whole one.
-    pub(crate) clause: String,
     pub(crate) sentence: String,
 }
 
@@ -118,6 +117,16 @@ fn nodes_of(step: &TraceEvent) -> Vec<NodeId> {
     meant.iter().flat_map(|found| found.node_specs.iter().copied()).collect()
 }
 
+/// The sentence of an administrator's command, in the current language.
+pub(crate) fn command(trace: &Trace, nodes: &[NodeId], command: &str) -> String {
+    let names = words::and_list(&words::names(&trace.node_list, nodes));
+    // A command is typed the same in every language, but some labels describe it in words.
+    let sentence = template("An administrator sends `{command}` to {nodes}.")
+        .replace("{nodes}", &translate(&names))
+        .replace("{command}", &translate_if_known(command));
+    fragment(sentence)
+}
+
 /// Describes faults, the simultaneous crashes or restarts of several nodes as one.
 pub(crate) fn told(trace: &Trace, faults: &[&TraceEvent]) -> Vec<Told> {
     let is_joint = |a: &&TraceEvent, b: &&TraceEvent| {
@@ -152,7 +161,7 @@ pub(crate) fn told(trace: &Trace, faults: &[&TraceEvent]) -> Vec<Told> {
             }
         };
         let events = group.iter().map(|event| event.id).collect();
-        Told { at: first.at, events, sentence: described.sentence(), clause: described.text }
+        Told { at: first.at, events, sentence: described.sentence() }
     };
     faults.chunk_by(is_joint).map(tell).collect()
 }

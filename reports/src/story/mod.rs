@@ -152,6 +152,9 @@ impl Story {
     }
 
     pub(crate) fn from_scene(report: &Report, scene: &Scene<'_>) -> Self {
+        if let (Some(account), Some(failure)) = (&scene.account, scene.failure) {
+            return failure::story(account, failure);
+        }
         Self::within(report, scene, Window::of(scene), Some(STEPS_MAX))
     }
 
@@ -178,9 +181,6 @@ impl Story {
     fn within(report: &Report, scene: &Scene<'_>, window: Window, limit: Option<usize>) -> Self {
         let mut drafts = draft::all(report, scene, captions_valid_until(report, scene));
         let total = drafts.len();
-        if let Some(event) = scene.failure {
-            failure::focus(scene, event, &mut drafts);
-        }
         drafts.retain(|draft| window.holds(draft.at));
         if scene.violation.is_none() && episode::is_needed(scene) {
             // The story of an episode begins with its fault.
@@ -202,7 +202,7 @@ impl Story {
         merge_simultaneous(&mut drafts);
         devalue_repeats(scene, &mut drafts, limit.is_none());
         drafts.retain(|draft| draft.score >= SCORE_MIN || draft.is_awaited);
-        rank(scene, &mut drafts);
+        rank(&mut drafts);
         let most = limit.unwrap_or(drafts.len());
         let untold = outside + drafts.len().saturating_sub(most);
         drafts.truncate(most);
@@ -229,12 +229,9 @@ fn captions_valid_until(report: &Report, scene: &Scene<'_>) -> Instant {
     violation.map_or(Instant::NEVER, |event| event.at)
 }
 
-/// Sorts by score. Of equal captions the first comes first, or the one nearest to a failure.
-fn rank(scene: &Scene<'_>, drafts: &mut [Draft]) {
-    drafts.order_by(|draft| {
-        let distance = scene.failure.map(|failure| failure.at.since(draft.at));
-        (-draft.score, distance, draft.at, draft.event)
-    });
+/// Sorts by score. Of equal captions the first comes first.
+fn rank(drafts: &mut [Draft]) {
+    drafts.order_by(|draft| (-draft.score, draft.at, draft.event));
 }
 
 /// Drops the protocol's captions for events that the scenario describes itself.
@@ -334,7 +331,7 @@ fn devalue_repeats(scene: &Scene<'_>, drafts: &mut Vec<Draft>, has_room: bool) {
     for draft in drafts.iter().filter(|draft| matches!(draft.kind, Kind::Fact(_))) {
         last_rounds.insert(draft.kind, draft.without_node());
     }
-    rank(scene, drafts);
+    rank(drafts);
     drafts.retain_mut(|draft| {
         let predicate = draft.without_node();
         let is_last = last_rounds.get(&draft.kind) == Some(&predicate);

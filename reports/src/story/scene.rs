@@ -18,7 +18,9 @@ use super::lookup::{ByNode, EventMap};
 use super::outages::{self, Explained};
 use super::terms::Term;
 use super::versions::Content;
-use crate::report::Report;
+use crate::preset::{Detail, Preset};
+use crate::proof::Account;
+use crate::report::{Report, violations};
 
 /// A message with its end.
 #[derive(Clone, Debug)]
@@ -174,8 +176,9 @@ pub(crate) struct Scene<'a> {
     pub(crate) lesson: Lesson<'a>,
     /// The violation that is explained.
     pub(crate) violation: Option<&'a TraceEvent>,
-    /// The event at which it shows, if no caption of the scenario explains it.
+    /// The event at which it shows, if it is a failure, and the rows of that failure.
     pub(crate) failure: Option<&'a TraceEvent>,
+    pub(crate) account: Option<Account>,
     /// Its causal chain.
     pub(crate) chain: Chain,
     /// The greatest epoch at the start, if shards begin with leaders of different epochs.
@@ -212,6 +215,7 @@ impl<'a> Scene<'a> {
             lesson: Lesson::of(trace),
             violation: report.explained_violation().map(|(event, _)| event),
             failure: None,
+            account: None,
             chain: Chain::default(),
             first_epochs: None,
             detection: None,
@@ -219,7 +223,17 @@ impl<'a> Scene<'a> {
             measured_outages: report.outcome.outages(trace, report.refusals),
             outages: OnceCell::new(),
         };
-        if let Some(violation) = scene.violation {
+        // A poster compares the timelines of two runs, whatever they violate.
+        if report.preset != Preset::Poster {
+            scene.account = Account::of_failure(report, Detail::Lesson);
+        }
+        if let Some(account) = &scene.account {
+            let own = violations(trace).find(|(_, name)| *name == account.invariant);
+            scene.violation = own.map(|(event, _)| event);
+            scene.failure = trace.events.iter().find(|event| event.id == account.event);
+            let chain = scene.violation.map(|violation| super::failure::chain(account, violation));
+            scene.chain = chain.unwrap_or_default();
+        } else if let Some(violation) = scene.violation {
             scene.chain = Chain::of(trace, &CauseGraph::of(trace), violation.id);
         }
         if scene.lesson.omits("causes") {
@@ -228,7 +242,6 @@ impl<'a> Scene<'a> {
         super::builder::fill(&mut scene);
         scene.terms = super::terms::of(&scene);
         scene.contents = super::versions::of(&scene);
-        scene.failure = super::failure::find(report, &scene);
         Self { detection: Detection::of(&scene), joint: Joint::of(&scene), ..scene }
     }
 

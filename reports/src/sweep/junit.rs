@@ -1,12 +1,24 @@
 //! Sweeps as JUnit: one suite per sweep, one case per invariant.
 
+use std::collections::BTreeMap;
+
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::summary::{InvariantTally, Judgment, Replayed, SweepSummary, replayed};
 use crate::report::is_about;
 
+/// The rows of failures as text, by the label of the sweep and the invariant.
+#[doc(hidden)]
+pub type FailureRows = BTreeMap<(String, String), String>;
+
 /// The JUnit report.
 pub fn junit(sweeps: &[SweepSummary]) -> String {
+    junit_with_rows(sweeps, &FailureRows::new())
+}
+
+/// The same with the rows of each failure below its commands.
+#[doc(hidden)]
+pub fn junit_with_rows(sweeps: &[SweepSummary], rows: &FailureRows) -> String {
     let mut report = Report::new("partitura");
     if replayed(sweeps).next().is_some() {
         let mut suite = TestSuite::new("regressions");
@@ -14,7 +26,7 @@ pub fn junit(sweeps: &[SweepSummary]) -> String {
         report.add_test_suite(suite);
     }
     for sweep in sweeps {
-        report.add_test_suite(suite(sweep));
+        report.add_test_suite(suite(sweep, rows));
     }
     // Writing to memory cannot fail.
     report.to_string().unwrap_or_default()
@@ -37,12 +49,13 @@ fn replay(replayed: &Replayed) -> TestCase {
     case
 }
 
-fn suite(sweep: &SweepSummary) -> TestSuite {
+fn suite(sweep: &SweepSummary, rows: &FailureRows) -> TestSuite {
     let name = sweep.label();
     let mut suite = TestSuite::new(name.clone());
     suite.set_time(sweep.timing.wall_s.0);
     for invariant in &sweep.invariants {
-        let mut case = TestCase::new(invariant.name.clone(), status(sweep, invariant));
+        let rows = rows.get(&(name.clone(), invariant.name.clone()));
+        let mut case = TestCase::new(invariant.name.clone(), status(sweep, invariant, rows));
         case.set_classname(name.clone());
         let exempt =
             sweep.exempt.iter().filter(|it| it.invariant == invariant.name && it.violated > 0);
@@ -85,7 +98,11 @@ fn suite(sweep: &SweepSummary) -> TestSuite {
     suite
 }
 
-fn status(sweep: &SweepSummary, invariant: &InvariantTally) -> TestCaseStatus {
+fn status(
+    sweep: &SweepSummary,
+    invariant: &InvariantTally,
+    rows: Option<&String>,
+) -> TestCaseStatus {
     let violation = sweep.violated.iter().find(|violation| violation.invariant == invariant.name);
     if let Some(why) = sweep.unmet.iter().find(|why| is_about(why, &invariant.name)) {
         if sweep.is_undecided() {
@@ -101,7 +118,8 @@ fn status(sweep: &SweepSummary, invariant: &InvariantTally) -> TestCaseStatus {
         status.set_message(format!("{why} at {}: {}", violation.at, violation.why));
         status.set_type(invariant.name.clone());
         let file = violation.failure.iter().map(|file| format!("partitura replay {file}"));
-        let lines: Vec<String> = std::iter::once(violation.command.clone()).chain(file).collect();
+        let mut lines: Vec<String> = [violation.command.clone()].into_iter().chain(file).collect();
+        lines.extend(rows.map(|rows| format!("\n{rows}")));
         status.set_description(lines.join("\n"));
         return status;
     }

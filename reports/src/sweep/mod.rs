@@ -22,6 +22,8 @@ pub use chart::chart;
 pub use gaps::Gap;
 pub use judged::Judged;
 pub use junit::junit;
+#[doc(hidden)]
+pub use junit::{FailureRows, junit_with_rows};
 pub use merge::append;
 pub(crate) use rates::FaultEffect;
 pub use summary::{

@@ -2,6 +2,7 @@
 
 use sim_engine::{EventKind, Instant, Trace, TraceEvent};
 
+use crate::first_difference;
 use crate::sort::Sort;
 use crate::timeline::{Item, Kind, items};
 
@@ -21,16 +22,15 @@ pub struct Difference {
 impl Difference {
     /// Compares two runs of one seed; `None` if they are equal or not recorded from their start.
     pub fn between(mutated: &Trace, correct: &Trace) -> Option<Self> {
-        fn events(trace: &Trace) -> impl Iterator<Item = Option<&TraceEvent>> {
+        fn events(trace: &Trace) -> impl Iterator<Item = &TraceEvent> {
             let is_event = |event: &&TraceEvent| !matches!(event.what, EventKind::Viewed(_));
-            trace.events.iter().filter(is_event).map(Some).chain([None])
+            trace.events.iter().filter(is_event)
         }
         if mutated.forgotten > 0 || correct.forgotten > 0 {
             return None;
         }
-        let (one, other) =
-            events(mutated).zip(events(correct)).find(|(one, other)| one != other)?;
-        let at = one.into_iter().chain(other).map(|event| event.at).min()?;
+        let (_, next) = first_difference([mutated, correct].map(events), PartialEq::eq);
+        let at = next.into_iter().flatten().map(|event| event.at).min()?;
         let with = texts(mutated, at);
         let without = texts(correct, at);
         Some(Self { at, added: surplus(&with, &without), removed: surplus(&without, &with) })

@@ -59,6 +59,7 @@ mod measurements;
 mod mutant_seeds;
 mod mutants;
 mod mutate;
+mod never_drawn;
 mod node;
 mod obstacles;
 mod other_people;

@@ -1,4 +1,4 @@
-//! A failure is drawn as its proof: its evidence, the way of its values, and its twin.
+//! A failure is told as rows: its evidence, the way of its values, and its twin.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
@@ -9,6 +9,9 @@ use scenarios::{Lang, Scenario, Translations, prepare};
 use sim_engine::{EventKind, Meaning};
 
 use crate::selection::is_protocol_selected;
+
+/// Twenty steps, and faults with their ends.
+const ROWS_MAX: usize = 45;
 
 fn failure(scenario: &str, system: &str, seed: u64, mutant: &str, invariant: &str) -> Report {
     let prepared = prepare(&Scenario::load(scenario).unwrap(), system, Some(mutant)).unwrap();
@@ -22,9 +25,9 @@ fn texts(svg: &str) -> String {
     texts.collect::<Vec<_>>().join(" ")
 }
 
-/// What is wrong with the proof of a failure.
+/// What is wrong with the rows of a failure.
 fn defects(report: &Report, invariant: &str) -> Vec<String> {
-    let Some(drawn) = proof::drawn(report) else { return vec!["it has no proof".to_owned()] };
+    let Some(drawn) = proof::drawn(report) else { return vec!["it has no rows".to_owned()] };
     let trace = &report.trace;
     let is_own = |what: &EventKind| match what {
         EventKind::Violated { invariant: own, .. } => *own == invariant,
@@ -32,6 +35,9 @@ fn defects(report: &Report, invariant: &str) -> Vec<String> {
     };
     let violated = trace.events.iter().rfind(|event| is_own(&event.what)).unwrap();
     let mut defects = Vec::new();
+    if drawn.events.len() > ROWS_MAX {
+        defects.push(format!("it has {} rows", drawn.events.len()));
+    }
     for id in drawn.events {
         match trace.events.iter().find(|event| event.id == id) {
             None => defects.push(format!("the event {id} is not in the trace")),
@@ -52,14 +58,11 @@ fn defects(report: &Report, invariant: &str) -> Vec<String> {
     if sides != drawn.sides.len() || sides < stated.max(1) {
         defects.push(format!("{sides} of {stated} sides are drawn"));
     }
-    if figure.svg.matches(r#"class="sentence""#).count() > 5 {
-        defects.push("it has more than five sentences".to_owned());
-    }
     defects
 }
 
 #[test]
-fn the_stored_failure_of_each_mutant_has_a_proof() {
+fn the_stored_failure_of_each_mutant_has_rows() {
     let mut wrong = Vec::new();
     for line in include_str!("../mutant-seeds.txt").lines() {
         let [protocol, mutant, invariant, scenario, system, seed] =
@@ -77,7 +80,7 @@ fn ignored_promise() -> Report {
 }
 
 #[test]
-fn a_proof_has_both_values_the_first_effect_of_the_bug_and_the_twin() {
+fn rows_have_both_values_the_first_effect_of_the_bug_and_the_twin() {
     let report = ignored_promise();
     let texts = texts(&render(&report, &Options::default()).svg);
     for part in [
@@ -89,7 +92,21 @@ fn a_proof_has_both_values_the_first_effect_of_the_bug_and_the_twin() {
     ] {
         assert!(texts.contains(part), "{part}: {texts}");
     }
-    assert!(reports::terminal(&report, false).contains("The bug first acts here"));
+}
+
+#[test]
+fn all_formats_have_the_same_rows_and_the_terminal_states_the_violation_once() {
+    let report = ignored_promise();
+    let rows = proof::rows(&report).unwrap();
+    let terminal = reports::terminal(&report, false);
+    assert!(terminal.contains(&rows) && rows.contains("The bug first acts here"), "{terminal}");
+    let violation = report.outcome.invariants.iter().find_map(|it| it.violation.as_ref()).unwrap();
+    assert_eq!(terminal.matches(&violation.why).count(), 1, "{terminal}");
+    let events = proof::drawn(&report).unwrap().events;
+    let story: Vec<_> = reports::Story::of(&report).steps.iter().map(|step| step.event).collect();
+    assert_eq!(story[..story.len() - 1], events);
+    let figure = render(&report, &Options::default()).svg;
+    assert_eq!(figure.matches(r#"class="row""#).count(), events.len());
 }
 
 #[test]
@@ -110,12 +127,13 @@ fn only_the_messages_that_carry_a_value_depend_on_its_write() {
 }
 
 #[test]
-fn a_proof_has_all_presets_and_chinese() {
+fn rows_have_all_presets_and_chinese() {
     let report = ignored_promise();
     let slide = render(&report, &Options::on(Preset::Slide));
     assert!(slide.svg.contains(r#"viewBox="0 0 1280 720""#) && slide.collisions.is_empty());
     let pages = steps(&report);
-    assert!(pages.is_sorted_by_key(String::len) && (2..=6).contains(&pages.len()));
+    let on_pages = pages.concat().matches(r#"class="row""#).count();
+    assert_eq!(on_pages, proof::drawn(&report).unwrap().events.len());
     let full = Report { detail: reports::figure::Detail::Full, ..report.clone() };
     assert!(proof::drawn(&full).is_none());
     let chinese = Translations::load(Lang::Zh, &[]).unwrap();
@@ -128,14 +146,15 @@ fn a_proof_has_all_presets_and_chinese() {
 fn a_twin_lacks_a_fault_and_never_a_recovery() {
     let scenario = Scenario::load("rcl-async-failover-loses-writes@old-master-resumes").unwrap();
     let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
-    let report = recorded(&prepared, scenario.seed(), String::new());
+    let subject = Some("acknowledged-writes-survive".to_owned());
+    let report = Report { subject, ..recorded(&prepared, scenario.seed(), String::new()) };
     let texts = texts(&render(&report, &Options::default()).svg);
     assert!(texts.contains("Without the fault at 1000 ms"), "{texts}");
 }
 
 #[test]
-fn a_node_that_answers_in_a_later_step_is_not_silent() {
+fn a_stuck_node_is_told_with_its_timers() {
     let report = failure("zab-chaos", "zab", 2, "no-call-back", "servers-rejoin");
-    let texts = texts(&render(&report, &Options::default()).svg);
-    assert!(proof::drawn(&report).is_some() && !texts.contains("sends no reply"), "{texts}");
+    let rows = proof::rows(&report).unwrap();
+    assert!(rows.contains("At the time limit") && rows.contains("The timers of"), "{rows}");
 }

@@ -10,6 +10,7 @@ use crate::consul::facts::Fact;
 use crate::consul::message::{Alarm, Message, Query, Return, Timer};
 use crate::consul::mutants::{
     CRITICAL_FOR_GOOD, FOLLOWER_SERVES_LOOKUPS, IN_RAFT, REPLY_BEFORE_COMMIT,
+    RESTARTED_LEADER_REFUSES,
 };
 use crate::consul::serf::Serf;
 use crate::consul::state::{Catalog, Change, server_health};
@@ -179,6 +180,11 @@ impl Server {
         }
         let next_index = self.raft().memory().log.last_index() + 1;
         match (call.rpc.query, &mut self.leadership) {
+            (Query::Lookup(_), Some(_))
+                if cx.mutant(RESTARTED_LEADER_REFUSES) && cx.incarnation() > 0 =>
+            {
+                call.answer(Return::LeadershipLost, out);
+            }
             // The leader asks no other server, so a deposed one returns an old list as a new one.
             (Query::Lookup(Consistency::Stale | Consistency::Default), Some(_)) => {
                 call.answer(list(&self.listed, Duration::ZERO), out);

@@ -10,7 +10,9 @@ use super::voting::{is_quorum, reconfigured};
 use crate::elasticsearch::facts::Fact;
 use crate::elasticsearch::io::Io;
 use crate::elasticsearch::message::{Alarm, CopyReport, Message};
-use crate::elasticsearch::mutants::{APPLY_EARLY, PROMOTE_STALE};
+use crate::elasticsearch::mutants::{
+    APPLY_EARLY, ASSUME_ACCEPTED, FORCE_UNASKED, NO_RETRY, PROMOTE_STALE,
+};
 use crate::elasticsearch::roles::is_eligible;
 use crate::elasticsearch::routing::ShardId;
 use crate::elasticsearch::state::{AllocationId, ClusterState, Voter};
@@ -179,6 +181,13 @@ impl Master {
             Message::ShardFailed(report) => self.on_shard_failed(io, from, report),
             Message::Store { shard, id } if self.findings.record(shard, from, id) => {
                 self.tasks.push(Task::Reroute);
+                if io.mutant(FORCE_UNASKED)
+                    && let Some(id) = id
+                    && let Some(routing) = io.disk.accepted.shards.get(usize::from(shard))
+                    && !routing.in_sync.contains(&id)
+                {
+                    self.tasks.push(Task::ForcePrimary { shard, id, is_empty: false });
+                }
             }
             Message::OfferIndex(ref shards) => {
                 self.findings.dangling.get_or_insert_with(|| shards.clone());
@@ -279,6 +288,11 @@ impl Master {
         let id = io.cx.nonce();
         self.findings.accepts_stale_copies = io.mutant(PROMOTE_STALE);
         let mut state = next_state(io.config(), io.nodes(), &parent, &tasks, &self.findings, id);
+        if io.mutant(NO_RETRY) {
+            for shard in &mut state.shards {
+                shard.replica_failures.fill(io.config().allocation_max_retries);
+            }
+        }
         self.findings.inquire(io, &state);
         self.findings.explain_red_shards(io, &state);
         // Only one change of the configuration can be open.
@@ -310,9 +324,10 @@ impl Master {
         }
         io.out.set_timer(Alarm::Publish, io.config().publish_timeout);
         self.members = state.nodes.clone();
-        let open = state.nodes.keys().copied().collect();
-        self.publication =
-            Some(Publication { parent, state, accepted: Vec::new(), open, is_late: false });
+        let open: Vec<NodeId> = state.nodes.keys().copied().collect();
+        let assumes = io.mutant(ASSUME_ACCEPTED) && io.config().is_zen();
+        let accepted = if assumes { open.clone() } else { Vec::new() };
+        self.publication = Some(Publication { parent, state, accepted, open, is_late: false });
     }
 
     fn commit(&mut self, io: &mut Io<'_, '_>) {

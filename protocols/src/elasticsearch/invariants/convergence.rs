@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 use sim_engine::{Invariant, Look, Operation, Reads, Recovery, Violation};
 
 use super::CONVERGENCE;
+use super::attempts::Attempts;
 use super::lineage::Lineage;
-use super::progress::{masters, settling_time};
+use super::progress::{masters, settling_time, suspension};
 use crate::elasticsearch::Node;
 use crate::elasticsearch::config::ElasticsearchConfig;
 use crate::elasticsearch::disk::{Document, Store};
-use crate::elasticsearch::facts::STATES;
+use crate::elasticsearch::facts::{Fact, STATES};
 use crate::elasticsearch::roles::data_nodes;
 use crate::elasticsearch::routing::ShardId;
 use crate::elasticsearch::shard::{Documents, ShardCopy};
@@ -21,6 +22,7 @@ use crate::kit::{RecoveryWatch, servers};
 #[derive(Debug, Default)]
 pub(super) struct Convergence {
     lineage: Lineage,
+    attempts: Attempts,
     watch: RecoveryWatch,
     recoveries: u64,
 }
@@ -37,12 +39,16 @@ impl Invariant<Node> for Convergence {
     fn look(&mut self, look: &Look<'_, Node>) -> Result<(), Violation> {
         for (event, fact) in look.facts() {
             self.lineage.note(fact, event, look);
+            if let Fact::Committed { state, .. } = fact {
+                self.attempts.note_commit(state, look.config());
+            }
         }
         Ok(())
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, Node>) -> Result<(), Violation> {
-        if !self.watch.is_due(recovery) {
+        let has_tried = |shard| self.attempts.are_exhausted(shard, recovery.config());
+        if !self.watch.is_due_unless(recovery, |it| suspension(it, has_tried)) {
             return Ok(());
         }
         self.recoveries += 1;

@@ -1,10 +1,11 @@
 //! Follows the committed cluster states, to know the in-sync copies and what puts them in doubt.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use sim_engine::{EventId, Look, NodeId};
 
 use crate::elasticsearch::Node;
+use crate::elasticsearch::admin::ElasticsearchCommand;
 use crate::elasticsearch::config::ElasticsearchConfig;
 use crate::elasticsearch::facts::Fact;
 use crate::elasticsearch::roles::{Nodes, eligible_nodes};
@@ -58,6 +59,15 @@ pub(super) struct Lineage {
     /// The begin of a split that lasts: the branches can still contradict each other.
     split_since: Option<EventId>,
     has_broken_zen: bool,
+    orders: BTreeSet<Order>,
+}
+
+/// An administrator has accepted a loss to get a primary on this node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Order {
+    shard: ShardId,
+    node: NodeId,
+    is_empty: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -126,6 +136,30 @@ impl Lineage {
         let mut doubts = self.doubts.iter().filter(|doubt| doubt.shard == shard);
         let is_split = |doubt: &&Doubt| matches!(doubt.limit, Limit::SplitBrain | Limit::LostState);
         doubts.find(is_split).map(|doubt| doubt.limit.text())
+    }
+
+    pub(super) fn note_command(&mut self, node: NodeId, command: &ElasticsearchCommand) {
+        let order = match *command {
+            ElasticsearchCommand::AllocateStalePrimary { shard } => {
+                Order { shard, node, is_empty: false }
+            }
+            ElasticsearchCommand::AllocateEmptyPrimary { shard } => {
+                Order { shard, node, is_empty: true }
+            }
+            _ => return,
+        };
+        self.orders.insert(order);
+    }
+
+    /// Returns `true` if a command explains the history of a shard. Its first committed state can
+    /// be a later one, in which an empty primary has started or another primary has followed.
+    fn is_ordered(&self, shard: ShardId, routing: &Shard) -> bool {
+        let forced = routing.primary().filter(|_| routing.primary_term == routing.history);
+        self.orders.iter().any(|order| {
+            order.shard == shard
+                && forced.is_none_or(|copy| copy.id.node == order.node)
+                && (order.is_empty || !routing.is_emptied)
+        })
     }
 
     pub(super) fn note(
@@ -204,7 +238,7 @@ impl Lineage {
         }
         let limit = self.fork_limit(look);
         for ((shard, now), before) in state.numbered_shards().zip(&head.shards) {
-            if now.history > before.history {
+            if now.history > before.history && self.is_ordered(shard, now) {
                 let limit = if now.is_emptied { Limit::Emptied } else { Limit::Forced };
                 self.doubt(Doubt { shard, since: EventId(0), until: None, limit });
             }

@@ -1,8 +1,9 @@
 //! The invariants of elections and publications.
 
-use sim_engine::{EventId, Invariant, InvariantInfo, Look, Meaning, Reads, Violation};
+use sim_engine::{Delivery, EventId, Invariant, InvariantInfo, Look, Meaning, Reads, Violation};
 
 use super::lineage::{Limit, Lineage};
+use super::zen::ZenRules;
 use super::{LINEAGE, ONE_MASTER};
 use crate::elasticsearch::Node;
 use crate::elasticsearch::config::ElasticsearchConfig;
@@ -37,6 +38,7 @@ impl FactInvariant<Node> for OneMaster {
 #[derive(Debug, Default)]
 pub(super) struct OneChain {
     lineage: Lineage,
+    zen: ZenRules,
     commits: u64,
 }
 
@@ -49,10 +51,23 @@ impl Invariant<Node> for OneChain {
         Reads::facts(STATES)
     }
 
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, Node>) {
+        if delivery.config().is_zen() {
+            self.zen.note_delivery(delivery);
+        }
+    }
+
     fn look(&mut self, look: &Look<'_, Node>) -> Result<(), Violation> {
         let mut result = Ok(());
         for (event, fact) in look.facts() {
             self.commits += u64::from(matches!(fact, Fact::Committed { .. }));
+            if look.config().is_zen() {
+                self.zen.note(fact, look);
+            }
             let Some(fork) = self.lineage.note(fact, event, look) else { continue };
             let nodes = look.node_list();
             let why = format!(
@@ -62,7 +77,8 @@ impl Invariant<Node> for OneChain {
                 fork.other_version,
                 nodes.name(fork.other_master.unwrap_or(fork.master))
             );
-            let exemption = self.lineage.fork_limit(look).map(Limit::text);
+            let limit = self.lineage.fork_limit(look).filter(|_| self.zen.are_kept());
+            let exemption = limit.map(Limit::text);
             result = Err(Violation { exemption, ..Violation::new(why, fork.events) });
         }
         result

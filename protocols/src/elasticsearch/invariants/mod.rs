@@ -1,5 +1,6 @@
 //! The invariants. Reads are not linearizable, so none of them checks the history of reads.
 
+mod attempts;
 mod checkpoints;
 mod convergence;
 mod lineage;
@@ -7,6 +8,7 @@ mod masters;
 mod pages;
 mod progress;
 mod writes;
+mod zen;
 
 pub(super) use progress::recovery_time;
 

@@ -5,6 +5,7 @@ use sim_engine::{Duration, NodeId, Phase, Recovery};
 use crate::elasticsearch::Node;
 use crate::elasticsearch::config::{CheckTimes, ElasticsearchConfig, JOIN_TIMEOUTS};
 use crate::elasticsearch::roles::{Nodes, data_nodes, eligible_nodes};
+use crate::elasticsearch::routing::ShardId;
 use crate::elasticsearch::server::Server;
 use crate::elasticsearch::state::{AllocationId, Voter};
 use crate::kit::time_bounds::{Delays, Replies, Timeout};
@@ -101,7 +102,10 @@ fn lost_voters(recovery: &Recovery<'_, Node>) -> Option<String> {
 }
 
 /// Returns why a shard needs an administrator.
-fn stuck_shard(recovery: &Recovery<'_, Node>) -> Option<String> {
+fn stuck_shard(
+    recovery: &Recovery<'_, Node>,
+    has_tried: impl Fn(ShardId) -> bool,
+) -> Option<String> {
     let config = recovery.config();
     let nodes = recovery.node_list();
     let (_, master) = *masters(recovery).first()?;
@@ -112,7 +116,7 @@ fn stuck_shard(recovery: &Recovery<'_, Node>) -> Option<String> {
         if can_lose_copies && routing.in_sync.iter().all(is_gone) {
             return Some(format!("no in-sync copy of shard {shard} is left"));
         }
-        let is_refused = routing.has_failed_too_often(config);
+        let is_refused = routing.has_failed_too_often(config) && has_tried(shard);
         is_refused.then(|| format!("shard {shard} has reached `allocation_max_retries`"))
     })
 }
@@ -129,24 +133,32 @@ fn slow_repair(recovery: &Recovery<'_, Node>, wait: Duration) -> Option<String> 
     replacement.filter(|_| is_wiped).or(removal.filter(|_| can_lag))
 }
 
-/// Progress requires all nodes.
+/// Progress requires all nodes. `has_tried` confirms that a shard has used up its retries.
+pub(super) fn suspension(
+    recovery: &Recovery<'_, Node>,
+    has_tried: impl Fn(ShardId) -> bool,
+) -> Option<String> {
+    let nodes = recovery.node_list();
+    let all: Vec<NodeId> = servers(nodes).collect();
+    let replies = replies(recovery.config(), nodes, Delays::usual(recovery));
+    let links = all.iter().flat_map(|from| all.iter().map(move |to| [*from, *to]));
+    let blocked_until = links.filter_map(|[from, to]| recovery.blocked_until(from, to)).max();
+    let backoff = blocked_until.map(|until| until.since(recovery.window.since) + replies.wait);
+    impairment(recovery, &all)
+        .or_else(|| lacks_nodes(recovery.config(), nodes).map(str::to_owned))
+        .or_else(|| replies.suspension(recovery))
+        .or_else(|| too_slow("a reply on a blocked link", backoff?, reply_limit(recovery)))
+        .or_else(|| lost_voters(recovery))
+        .or_else(|| slow_repair(recovery, replies.wait))
+        .or_else(|| {
+            let ends = recovery.phase == Phase::Ends;
+            lasting_split(recovery).or_else(|| stuck_shard(recovery, has_tried)).filter(|_| ends)
+        })
+}
+
+/// `copies-converge` reports a master that gives up too early.
 impl RecoveringService for Server {
     fn suspension(recovery: &Recovery<'_, Node>) -> Option<String> {
-        let nodes = recovery.node_list();
-        let all: Vec<NodeId> = servers(nodes).collect();
-        let replies = replies(recovery.config(), nodes, Delays::usual(recovery));
-        let links = all.iter().flat_map(|from| all.iter().map(move |to| [*from, *to]));
-        let blocked_until = links.filter_map(|[from, to]| recovery.blocked_until(from, to)).max();
-        let backoff = blocked_until.map(|until| until.since(recovery.window.since) + replies.wait);
-        impairment(recovery, &all)
-            .or_else(|| lacks_nodes(recovery.config(), nodes).map(str::to_owned))
-            .or_else(|| replies.suspension(recovery))
-            .or_else(|| too_slow("a reply on a blocked link", backoff?, reply_limit(recovery)))
-            .or_else(|| lost_voters(recovery))
-            .or_else(|| slow_repair(recovery, replies.wait))
-            .or_else(|| {
-                let ends = recovery.phase == Phase::Ends;
-                lasting_split(recovery).or_else(|| stuck_shard(recovery)).filter(|_| ends)
-            })
+        suspension(recovery, |_| true)
     }
 }

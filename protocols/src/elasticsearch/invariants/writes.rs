@@ -10,6 +10,7 @@ use sim_engine::{
 use super::WRITES_SURVIVE;
 use super::lineage::Lineage;
 use crate::elasticsearch::Node;
+use crate::elasticsearch::admin::ElasticsearchCommand;
 use crate::elasticsearch::config::ElasticsearchConfig;
 use crate::elasticsearch::disk::Document;
 use crate::elasticsearch::facts::{FAILURES, Fact, STATES};
@@ -111,6 +112,10 @@ impl Invariant<Node> for WritesSurvive {
             let writes = batch.entries.iter().filter_map(|entry| entry.document);
             self.unsynced.extend(writes.map(|write| Unsynced { node: delivery.to, write }));
         }
+    }
+
+    fn commanded(&mut self, _: Instant, node: NodeId, command: &ElasticsearchCommand) {
+        self.lineage.note_command(node, command);
     }
 
     fn look(&mut self, look: &Look<'_, Node>) -> Result<(), Violation> {

@@ -1,6 +1,7 @@
 //! The invariants. They read messages and the disk of HDFS, and of a RegionServer only the rows
 //! that it serves.
 
+mod deaths;
 mod liveness;
 mod puts;
 mod writers;

@@ -1,19 +1,19 @@
 //! What becomes of acknowledged puts. A repeated put takes effect again, so histories need not be
 //! linearizable; the WALs give the order of puts instead.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use sim_engine::{
     Delivery, EventId, Invariant, Key, Look, Meaning, Moment, NodeId, Reads, Reply, Violation,
 };
 
+use super::deaths::Deaths;
 use super::writers::logged;
 use super::{ACKNOWLEDGED_PUTS_SURVIVE, READS_ARE_CURRENT};
 use crate::hbase::HbaseNode;
 use crate::hbase::config::HbaseConfig;
-use crate::hbase::disk::Delta;
 use crate::hbase::facts::Fact;
-use crate::hbase::message::{Call, Invocation, Message};
+use crate::hbase::message::Message;
 use crate::hbase::roles::HDFS;
 use crate::hbase::state::{Cell, Change, Region, ServerName};
 use crate::kit::{Answer, Response};
@@ -201,8 +201,7 @@ pub(super) struct ReadsAreCurrent {
     values: BTreeMap<(Key, i64), Logged>,
     /// The row of the request that a server has received last. It answers a get at once.
     requested: VecMap<NodeId, Key>,
-    /// The servers whose WAL is split.
-    dead: BTreeSet<ServerName>,
+    deaths: Deaths,
     /// The receiver of the last stale reply.
     stale_client: Option<NodeId>,
     exercised: u64,
@@ -224,7 +223,7 @@ impl ReadsAreCurrent {
         let server = look.node_list().name(look.node);
         let why = format!("{server} answers a get without the put {row}={}", latest.cell.value);
         let process = self.ledger.processes.get(&look.node);
-        let is_dead = process.is_some_and(|process| self.dead.contains(process));
+        let is_dead = process.is_some_and(|process| self.deaths.is_unaware(*process));
         Some(Violation::new(why, [*acknowledged, reply]).exempt_if(is_dead, DECLARED_DEAD))
     }
 }
@@ -243,6 +242,7 @@ impl Invariant<HbaseNode> for ReadsAreCurrent {
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, HbaseNode>) {
+        self.deaths.note_delivery(delivery, &self.ledger.processes);
         if let Message::Request(request) = delivery.message {
             self.requested.insert(delivery.to, request.key());
         }
@@ -252,14 +252,7 @@ impl Invariant<HbaseNode> for ReadsAreCurrent {
         self.ledger.note_appends(look, |put| {
             self.values.insert((put.row, put.cell.value), put);
         });
-        for delta in look.synced {
-            if let Delta::Executed(Invocation {
-                call: Call::WriteRecovered { server, .. }, ..
-            }) = delta
-            {
-                self.dead.insert(*server);
-            }
-        }
+        self.deaths.note_step(look);
         let mut stale = None;
         for reply in replies(look) {
             if let Reply::Value(value) = *reply.result {

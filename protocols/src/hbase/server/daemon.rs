@@ -6,6 +6,7 @@ use super::turn::{Dfs, Input, RESEND, Turn};
 use crate::hbase::disk::Disk;
 use crate::hbase::facts::Fact;
 use crate::hbase::message::{Call, Message, Return};
+use crate::hbase::mutants::DEAD_SERVER_GOES_ON;
 use crate::hbase::roles::{HbaseRole, Port};
 use crate::hbase::state::ServerName;
 use crate::hbase::timers::{Alarm, Timer};
@@ -80,6 +81,10 @@ impl Daemon {
 
     fn on_input(&mut self, cx: &Cx<'_>, input: Input, out: &mut Out) {
         match input {
+            Input::Zookeeper(News::SessionExpired)
+            | Input::Event(Event::Message { message: Message::YouAreDead(_), .. })
+                if cx.mutant(DEAD_SERVER_GOES_ON)
+                    && matches!(self.process, Process::RegionServer(_)) => {}
             // This also follows the other aborts, so each process has a session of its own.
             Input::Zookeeper(News::SessionExpired) => {
                 self.abort(Fact::SessionExpired, out);

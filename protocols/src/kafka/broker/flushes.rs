@@ -8,6 +8,7 @@ use crate::kafka::Out;
 use crate::kafka::channel::Caller;
 use crate::kafka::disk::{Delta, Entry};
 use crate::kafka::message::Api;
+use crate::kafka::mutants::NO_FLUSH;
 use crate::kafka::topic::{Partition, Topic};
 use crate::kit::to_u64;
 
@@ -53,6 +54,9 @@ impl Turn<'_, '_> {
         let unflushed = &mut flushes.unflushed[partition.index()];
         *unflushed += to_u64(records.len());
         let delta = Delta::Append(partition, records);
+        if self.cx.mutant(NO_FLUSH) {
+            return self.out.persist_lazily(&mut self.host.disk, delta);
+        }
         if self.cx.config().flush_interval_messages.is_some_and(|most| *unflushed >= most) {
             *unflushed = 0;
             let ticket = self.out.persist_in_background(&mut self.host.disk, delta);

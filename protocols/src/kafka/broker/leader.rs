@@ -10,13 +10,14 @@ use super::isr::{Pending, Progress};
 use super::replica::ReplicaState;
 use crate::kafka::channel::{Caller, Channel};
 use crate::kafka::config::Acks;
-use crate::kafka::disk::Entry;
+use crate::kafka::disk::{Delta, Entry};
 use crate::kafka::epochs::EpochEnd;
 use crate::kafka::facts::{Fact, Produced};
 use crate::kafka::message::{Api, Batch, Error, Fetch, Receipt};
 use crate::kafka::metadata::PartitionState;
 use crate::kafka::mutants::{
-    FORGET_SEQUENCES, NO_HW_AFTER_SHRINK, READ_EARLY, READ_FIRST, READ_UNCOMMITTED, REPEAT_LAST,
+    DROP_UNCONFIRMED, FORGET_SEQUENCES, LEADER_TRUNCATES, NO_HW_AFTER_SHRINK, READ_EARLY,
+    READ_FIRST, READ_UNCOMMITTED, REPEAT_LAST,
 };
 use crate::kafka::roles::Line;
 use crate::kafka::timers::{Alarm, HeldFetch, Timer};
@@ -59,6 +60,10 @@ struct Waiting {
 impl Leader {
     /// A new leader keeps its whole log. Its high watermark can be below that of its predecessor.
     pub(super) fn start(turn: &mut Turn<'_, '_>, local: ReplicaState) -> Self {
+        if turn.cx.mutant(LEADER_TRUNCATES) {
+            let delta = Delta::Truncate(local.partition, local.high_watermark);
+            turn.out.persist_lazily(&mut turn.host.disk, delta);
+        }
         let records = (1..).zip(turn.host.log(local.partition).entries());
         let mut producers = BTreeMap::new();
         for (end, entry) in records {
@@ -132,6 +137,9 @@ impl Leader {
         let acks = turn.cx.config().acks;
         if acks == Acks::All && self.is_under_min_isr(turn) {
             return self.refuse_record(turn, caller, record);
+        }
+        if turn.cx.mutant(DROP_UNCONFIRMED) && acks == Acks::Zero && self.is_under_min_isr(turn) {
+            return;
         }
         let end = match self.earlier_copy(turn, record) {
             Ok(Some(end)) => end,

@@ -15,6 +15,7 @@ use crate::kafka::channel::{Caller, Channel, Heard};
 use crate::kafka::facts::Fact;
 use crate::kafka::message::{Api, Error};
 use crate::kafka::metadata::{Metadata, MetadataRecord, Subject};
+use crate::kafka::mutants::KEEP_FAILED_LEADER;
 use crate::kafka::roles::Line;
 use crate::kafka::timers::{Alarm, Timer};
 use crate::kafka::topic::{Partition, Topic};
@@ -183,6 +184,14 @@ impl ZookeeperController {
             self.topic.brokers.iter().copied().filter(|id| !is_known(id)).collect();
         if changed.is_empty() {
             return;
+        }
+        if cx.mutant(KEEP_FAILED_LEADER) {
+            for (broker, epoch) in self.live.iter().filter(|(id, _)| changed.contains(id)) {
+                decisions.set_fenced(*broker, true);
+                decisions.register(*broker, *epoch, 0);
+                decisions.set_fenced(*broker, false);
+            }
+            return decisions.elect_leaders();
         }
         // A broker with another epoch has failed and started again.
         for broker in &changed {

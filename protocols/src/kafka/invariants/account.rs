@@ -22,7 +22,7 @@ pub(super) enum Cause {
     UncleanElection,
     /// It had the record, and has lost it in a crash.
     LostTail,
-    /// The record was never below a high watermark.
+    /// The record was never below a high watermark, and it has not confirmed the record.
     Uncommitted,
 }
 
@@ -46,6 +46,8 @@ pub(super) struct Account {
     /// The epochs in which a leader went on without its last records.
     resumed_epochs: Vec<u64>,
     replicas: VecMap<NodeId, Observed>,
+    /// The offset up to which each follower has confirmed that log since its own start.
+    confirmed: VecMap<NodeId, u64>,
     /// An administrator waits for an unclean election.
     pub(super) is_unclean_requested: bool,
     pub(super) dropped: BTreeMap<Operation, Cause>,
@@ -174,6 +176,19 @@ impl Account {
         }
     }
 
+    /// A follower has sent a fetch. After a resumed epoch, equal ends do not imply equal logs.
+    pub(super) fn note_fetch(&mut self, id: NodeId, leader_epoch: u64, end: EpochEnd) {
+        let is_current = leader_epoch == self.leader_epoch && self.resumed_epochs.is_empty();
+        if is_current && self.log.matches(end.offset, end.epoch) {
+            self.confirmed.insert(id, end.offset);
+        }
+    }
+
+    /// Returns `true` if a successor that may lack records is elected, and has not begun.
+    pub(super) fn awaits_reset(&self) -> bool {
+        self.reset.is_some_and(|reset| self.leader_epoch < reset.leader_epoch)
+    }
+
     /// Returns why what a leader of this epoch acknowledges need not be in the latest log.
     fn obsolescence(&self, leader_epoch: u64) -> Option<Cause> {
         let reset = self.reset.filter(|reset| leader_epoch < reset.leader_epoch);
@@ -181,15 +196,15 @@ impl Account {
         reset.map(|reset| reset.cause).or(is_deposed.then_some(Cause::Uncommitted))
     }
 
-    pub(super) fn note_boot(&mut self, id: NodeId, replica: &Replica, log: &Log) {
+    pub(super) fn note_boot(&mut self, id: NodeId, replica: &Replica, log: &Log, may_lose: bool) {
+        self.confirmed.remove(&id);
         let observed = self.replicas.entry(id).or_default();
         let reported_end = observed.reported_end;
         // A lost truncation brings older records back, in place of those of its last step.
         let has_other_tail = reported_end > observed.end
             && log.digest_at(reported_end) != self.log.digest_at(reported_end);
-        if log.last_index() < reported_end
-            || has_other_tail
-            || !log.covers(observed.end, observed.digest)
+        let is_shorter = log.last_index() < reported_end;
+        if may_lose && (is_shorter || has_other_tail || !log.covers(observed.end, observed.digest))
         {
             observed.lost_until = observed.lost_until.max(Some(observed.reported_end));
         }
@@ -245,8 +260,12 @@ impl Account {
         if excuse.is_none() && common < self.committed {
             self.report(look, look.node, common);
         }
+        // Only the election of another leader lets a follower discard what it has confirmed.
+        let confirmed = self.confirmed.remove(&look.node).filter(|_| !self.awaits_reset());
+        let kept = self.committed.max(confirmed.unwrap_or(0));
+        self.confirmed.clear();
         for (end, entry) in (common + 1..).zip(self.log.entries_after(common, u32::MAX)) {
-            let uncommitted = (end > self.committed).then_some(Cause::Uncommitted);
+            let uncommitted = (end > kept).then_some(Cause::Uncommitted);
             self.dropped
                 .extend(excuse.or(uncommitted).map(|cause| (entry.payload().operation, cause)));
         }

@@ -5,9 +5,11 @@ use sim_engine::{Invariant, InvariantInfo, Moment, NodeId, Violation};
 
 use super::Look;
 use super::account::Account;
+use super::caches::Caches;
 use crate::kafka::admin::Election;
 use crate::kafka::broker::Broker;
 use crate::kafka::controller::QuorumController;
+use crate::kafka::epochs::EpochEnd;
 use crate::kafka::message::Api;
 use crate::kafka::metadata::{Metadata, MetadataRecord, Subject};
 use crate::kafka::topic::Topic;
@@ -20,6 +22,7 @@ use crate::zab::{Path, Tree};
 pub(super) struct Ledger {
     topic: Topic,
     pub(super) accounts: Vec<Account>,
+    pub(super) caches: Caches,
     /// What KRaft has committed.
     metadata: Metadata,
     /// The digest of the last tree of ZooKeeper.
@@ -36,7 +39,10 @@ impl Ledger {
             self.metadata = Metadata::new(&self.topic);
         }
         match look.memory(look.node).map(KafkaNode::server) {
-            None => self.note_last_messages(look),
+            None => {
+                self.caches.note_crash(look);
+                self.note_last_messages(look);
+            }
             Some(None) => return,
             Some(Some(server)) => self.note_server(look, server),
         }
@@ -73,11 +79,12 @@ impl Ledger {
     }
 
     fn note_broker(&mut self, look: &Look<'_>, broker: &Broker) {
+        let is_cache_lost = self.caches.note_step(look, broker);
         for replica in broker.replicas() {
             let account = &mut self.accounts[replica.partition().index()];
             let log = broker.log(replica.partition());
             if look.moment == Moment::Boot {
-                account.note_boot(look.node, replica, log);
+                account.note_boot(look.node, replica, log, is_cache_lost);
             }
             account.note_step(look, replica, log);
         }
@@ -85,6 +92,14 @@ impl Ledger {
             match message.api() {
                 Some(Api::ProduceResponse(receipt)) => {
                     self.accounts[receipt.partition.index()].note_acknowledgment(look, receipt);
+                    self.caches.note_confirmation(look, broker, receipt.partition, receipt.end);
+                }
+                Some(Api::Fetch(fetch)) => {
+                    let Some(epoch) = fetch.last_epoch else { continue };
+                    let end = EpochEnd { epoch, offset: fetch.offset };
+                    let account = &mut self.accounts[fetch.partition.index()];
+                    account.note_fetch(look.node, fetch.leader_epoch, end);
+                    self.caches.note_confirmation(look, broker, fetch.partition, end);
                 }
                 Some(Api::ConsumeResponse { receipt, .. }) => {
                     let account = &mut self.accounts[receipt.partition.index()];

@@ -1,12 +1,12 @@
 //! The content of logs.
 
 use sim_engine::{
-    EventId, Evidence, Invariant, InvariantInfo, Meaning, Moment, NodeId, Reads, Violation,
+    EventId, Evidence, Instant, Invariant, InvariantInfo, Meaning, Moment, NodeId, Reads, Violation,
 };
 
-use super::{Look, broker};
-use crate::kafka::config::Mode;
+use super::{Delivery, Look, broker};
 use crate::kafka::facts::Fact;
+use crate::kafka::message::Api;
 use crate::kafka::topic::Partition;
 use crate::kafka::{KafkaConfig, KafkaNode};
 use crate::kit::safety;
@@ -27,6 +27,8 @@ pub(super) struct LogMatching {
     /// The first offset of each partition that a leader may have used twice. Followers do not
     /// notice that, so their logs can differ from there on for the rest of the run.
     reused: VecMap<Partition, u64>,
+    /// With ZooKeeper, the controller epoch of the last state that has reached each broker.
+    controller_epochs: VecMap<NodeId, u64>,
     exercised: u64,
     evidence: Vec<Meaning>,
 }
@@ -37,8 +39,11 @@ struct LeaderEpoch(Partition, u64);
 #[derive(Debug)]
 struct Written {
     leader: NodeId,
-    /// The leader has restarted since it began the epoch.
-    has_restarted: bool,
+    began_at: Instant,
+    /// The one in which the leader was told to begin.
+    controller_epoch: Option<u64>,
+    /// Since then, the leader has gone down with a power failure or after a disk error.
+    has_lost_cache: bool,
     /// The digests of its log, by their end.
     digests: VecMap<u64, Appended>,
 }
@@ -52,9 +57,16 @@ struct Appended {
 
 impl LogMatching {
     fn note_leader(&mut self, look: &Look<'_>, epoch: LeaderEpoch, offset: u64) {
-        let new = || Written { leader: look.node, has_restarted: false, digests: VecMap::new() };
+        let controller_epoch = self.controller_epochs.get(&look.node).copied();
+        let new = || Written {
+            leader: look.node,
+            began_at: look.at,
+            controller_epoch,
+            has_lost_cache: look.node_list().is_powered_off(look.node),
+            digests: VecMap::new(),
+        };
         let written = self.epochs.entry(epoch).or_insert_with(new);
-        if written.has_restarted && look.config().mode == Mode::Zookeeper {
+        if written.has_lost_cache && written.controller_epoch < controller_epoch {
             let first = self.reused.entry(epoch.0).or_insert(offset);
             *first = offset.min(*first);
         }
@@ -106,10 +118,23 @@ impl Invariant<KafkaNode> for LogMatching {
         Reads::FACTS.and(Reads::INCARNATIONS)
     }
 
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_>) {
+        if let Some(&Api::LeaderAndIsr { controller_epoch, .. }) = delivery.message.api() {
+            self.controller_epochs.insert(delivery.to, controller_epoch);
+        }
+    }
+
     fn look(&mut self, look: &Look<'_>) -> Result<(), Violation> {
-        if look.moment == Moment::Boot {
+        if look.moment != Moment::Step {
+            let is_off = look.node_list().is_powered_off(look.node);
+            let machine = look.machine(look.node);
             for (_, written) in self.epochs.iter_mut() {
-                written.has_restarted |= written.leader == look.node;
+                let has_failed = is_off || machine.had_disk_error(written.began_at);
+                written.has_lost_cache |= has_failed && written.leader == look.node;
             }
         }
         for (event, fact) in look.facts() {

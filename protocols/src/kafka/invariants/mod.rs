@@ -1,6 +1,7 @@
 //! The invariants.
 
 mod account;
+mod caches;
 mod duplicates;
 mod epochs;
 mod ledger;

@@ -1,6 +1,6 @@
 //! The writes that producers saw succeed, and why some of them are gone.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{
     End, EventId, Instant, Invariant, InvariantInfo, Meaning, Moment, NodeId, Operation,
@@ -9,12 +9,13 @@ use sim_engine::{
 
 use super::account::Cause;
 use super::ledger::Ledger;
-use super::{Delivery, Look};
+use super::{Delivery, Look, broker};
 use crate::kafka::KafkaNode;
 use crate::kafka::config::Acks;
-use crate::kafka::message::Api;
+use crate::kafka::epochs::EpochEnd;
+use crate::kafka::message::{Api, Receipt};
 use crate::kafka::topic::Partition;
-use crate::kit::{LostWrites, safety};
+use crate::kit::{LostWrites, Request, safety};
 use crate::vec_map::VecMap;
 
 pub(super) const INFO: InvariantInfo = safety(
@@ -41,6 +42,10 @@ pub(super) struct WritesSurvive {
     /// With `acks=0`, the records that have not arrived. Within the timeout of a request, they
     /// are not lost yet.
     in_flight: Vec<Sent>,
+    /// With `acks=0`, the number of sendings of each write that have reached no leader.
+    stray: BTreeMap<Operation, u64>,
+    /// With `acks=0`, the record that a leader receives in this step.
+    arrival: Option<Receipt>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -53,15 +58,36 @@ struct Sent {
     write: Operation,
 }
 
+/// The receipt that `acks=1` would cause, if the receiver leads. The end is that before the record.
+fn receipt(delivery: &Delivery<'_>, partition: Partition, request: Request) -> Option<Receipt> {
+    let receiver = broker(delivery.memory(delivery.to))?;
+    let replica = receiver.replica(partition).filter(|replica| replica.leads())?;
+    let log = receiver.log(partition);
+    let end = EpochEnd::at(log, log.last_index());
+    Some(Receipt { partition, leader_epoch: replica.state().leader_epoch, request, end })
+}
+
 impl WritesSurvive {
+    /// A record that a leader has received needs the same causes as with `acks=1`.
+    fn note_arrival(&mut self, look: &Look<'_>) {
+        let Some(receipt) = self.arrival.take() else { return };
+        if broker(look.memory(look.node)).is_none() {
+            return;
+        }
+        self.ledger.accounts[receipt.partition.index()].note_acknowledgment(look, &receipt);
+        if let Some(count) = self.stray.get_mut(&receipt.request.operation) {
+            *count = count.saturating_sub(1);
+        }
+    }
+
     fn note_unconfirmed(&mut self, look: &Look<'_>) {
         if look.moment == Moment::Crash {
             self.in_flight.retain(|sent| sent.broker != look.node);
         }
         for (_, broker, message) in look.sent() {
-            if let Some(&Api::Produce { partition, record }) = message.api()
-                && look.memory(broker).is_some()
-            {
+            let Some(&Api::Produce { partition, record }) = message.api() else { continue };
+            *self.stray.entry(record.operation).or_default() += 1;
+            if look.memory(broker).is_some() {
                 let producer = look.node;
                 self.in_flight.push(Sent {
                     producer,
@@ -92,6 +118,9 @@ impl Invariant<KafkaNode> for WritesSurvive {
             self.in_flight.retain(|sent| {
                 (sent.producer, sent.broker, sent.partition) != route || sent.seq > record.seq
             });
+            if delivery.config().acks == Acks::Zero {
+                self.arrival = receipt(delivery, partition, record);
+            }
         }
     }
 
@@ -101,6 +130,7 @@ impl Invariant<KafkaNode> for WritesSurvive {
             self.crashes.insert(look.node, (look.event, look.at));
         }
         if look.config().acks == Acks::Zero {
+            self.note_arrival(look);
             self.note_unconfirmed(look);
         }
         Ok(())
@@ -113,10 +143,12 @@ impl Invariant<KafkaNode> for WritesSurvive {
         let mut vanished = BTreeSet::new();
         for account in accounts {
             let surviving = account.surviving(end);
+            let may_lose = account.awaits_reset()
+                || account.leader.is_some_and(|id| self.ledger.caches.was_lost(end, id));
             for (index, entry) in (1..).zip(account.log.entries()) {
                 if index <= surviving {
                     remaining.push(entry.payload().operation);
-                } else {
+                } else if may_lose {
                     vanished.insert(entry.payload().operation);
                 }
             }
@@ -127,12 +159,14 @@ impl Invariant<KafkaNode> for WritesSurvive {
         let limit = |write: &OperationRecord| {
             let dropped = accounts.iter().find_map(|account| account.dropped.get(&write.operation));
             let cause = vanished.contains(&write.operation).then_some(&Cause::LostTail).or(dropped);
+            let has_arrived = self.stray.get(&write.operation) == Some(&0);
             match (cause, end.config().acks) {
                 (Some(Cause::UncleanElection), _) if is_automatic => Some(UNCLEAN),
                 (Some(Cause::UncleanElection), _) => Some(REQUESTED),
                 (Some(Cause::LostTail), _) => Some(LOST_TAIL),
                 (Some(Cause::Uncommitted), Acks::One) => Some(ACKS_ONE),
-                (_, Acks::Zero) => Some(ACKS_ZERO),
+                (Some(Cause::Uncommitted), Acks::Zero) => Some(ACKS_ZERO),
+                (None, Acks::Zero) if !has_arrived => Some(ACKS_ZERO),
                 (Some(Cause::Uncommitted) | None, _) => None,
             }
         };

@@ -7,7 +7,9 @@ use super::connections::Connections;
 use crate::kit::quorum::{Tally, tally};
 use crate::locks::config::{Design, OwnerId, Release};
 use crate::locks::facts::Fact;
-use crate::locks::mutants::{BLIND_DEL, NO_ELAPSED, NO_UNLOCK, RENEW_UNCHECKED, TWO_STEP};
+use crate::locks::mutants::{
+    BLIND_DEL, NO_ELAPSED, NO_EXPIRE, NO_UNLOCK, RENEW_UNCHECKED, ROW_NOT_DELETED, TWO_STEP,
+};
 use crate::locks::roles::{Alarm, Timer};
 use crate::locks::state::{Granted, Owner, Request};
 use crate::locks::{Cx, LockNode, Out};
@@ -62,6 +64,9 @@ impl ExpiringLock {
         out.cancel_timer(Timer::Client(Alarm::Validity));
         let request = match cx.config().release {
             _ if cx.mutant(BLIND_DEL) => Request::Delete,
+            _ if cx.mutant(ROW_NOT_DELETED) && cx.config().design == Design::Database => {
+                Request::Token
+            }
             Release::CompareAndDelete => Request::DeleteOwn,
             Release::GetThenDelete => Request::Get,
             Release::Delete => Request::Delete,
@@ -157,7 +162,7 @@ impl ExpiringLock {
         let config = cx.config();
         let token = self.replies.values().flatten().copied().max().unwrap_or(0);
         let validity = config.expires().then(|| self.validity(cx, config.ttl));
-        if request == Request::Create(None) && config.expires() {
+        if request == Request::Create(None) && config.expires() && !cx.mutant(NO_EXPIRE) {
             self.send(cx, Request::Expire(config.ttl), out);
         } else if config.fencing && token == 0 {
             self.send(cx, Request::Token, out);

@@ -12,6 +12,7 @@ use super::config::Design;
 use super::durable::Disk;
 use super::facts::Fact;
 use super::message::Message;
+use super::mutants::ENDLESS_JOB;
 use super::roles::{Alarm, Jobs, Timer, hue, of_kind};
 use super::{Cx, LockNode, Out};
 use crate::term::Term;
@@ -86,7 +87,7 @@ impl Client {
             } => {
                 if job == self.job && !is_accepted {
                     self.release(cx, Fact::LockLost { reason: "its token is refused" }, out);
-                } else if job == self.job && is_last {
+                } else if job == self.job && is_last && !cx.mutant(ENDLESS_JOB) {
                     self.release(cx, Fact::LockReleased, out);
                 }
             }

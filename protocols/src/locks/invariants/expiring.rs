@@ -107,7 +107,8 @@ impl ExpiringLocks {
             || claim.has_drifted(look.machine(holder), look.at);
         match self.keys.removal(server, holder, claim.owner)? {
             Removal::Deleted => config.deletes_blindly().then_some(NO_OWNER_CHECK),
-            Removal::Replaced => (config.design == Design::Replicated).then_some(FAILOVER),
+            Removal::Replaced => Some(FAILOVER),
+            Removal::Unexplained => None,
             Removal::Crashed(_) if config.restart_delay < config.longest_ttl() => Some(RESTART),
             // The grant is still valid for the holder. The clocks explain that only if the whole
             // delay or time to live has passed for the server since the request.

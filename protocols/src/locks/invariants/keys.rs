@@ -1,13 +1,17 @@
 //! How the key or the row of each client has left each server.
 
+use std::collections::BTreeSet;
+
 use sim_engine::{Duration, Instant, NodeId};
 
 use super::{Delivery, Look, server};
 use crate::locks::config::Design;
 use crate::locks::durable::LockRow;
+use crate::locks::message::Message;
 use crate::locks::roles::LockRole;
 use crate::locks::server::Server;
 use crate::locks::state::{Asked, Owner, Request, StoredKey};
+use crate::redis;
 use crate::vec_map::VecMap;
 
 /// The reason why a server no longer has a key.
@@ -22,6 +26,8 @@ pub(super) enum Removal {
     Crashed(Instant),
     /// The data of a master has replaced it.
     Replaced,
+    /// Nothing in the run explains it.
+    Unexplained,
 }
 
 /// The time since a command last changed a key.
@@ -57,6 +63,8 @@ pub(super) struct Keys {
     removed: VecMap<(NodeId, NodeId), Vec<Removed>>,
     /// The command of the step that is about to be checked.
     command: Option<Command>,
+    /// The servers that have received data of a master since a command last changed their key.
+    replicas: BTreeSet<NodeId>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -74,6 +82,9 @@ impl Keys {
     }
 
     pub(super) fn note_command(&mut self, delivery: &Delivery<'_>) {
+        if is_replication(delivery.message) {
+            self.replicas.insert(delivery.to);
+        }
         self.command = delivery.message.asked().map(|asked| Command {
             client: delivery.from,
             server: delivery.to,
@@ -112,11 +123,15 @@ impl Keys {
         if let Some(old) = old
             && new.is_none_or(|new| (new.client, new.owner) != (old.client, old.owner))
         {
-            let how = removal(old, previous, command.map(|command| command.asked.request), look);
+            let request = command.map(|command| command.asked.request);
+            let how = removal(old, previous, request, self.replicas.contains(&id), look);
             self.removed
                 .entry((id, old.client))
                 .or_default()
                 .push(Removed { owner: old.owner, how });
+        }
+        if command.is_some() {
+            self.replicas.remove(&id);
         }
         if let Some(command) = command
             && new.is_some_and(|new| new.client == command.client)
@@ -124,6 +139,11 @@ impl Keys {
             self.removed.remove(&(id, command.client));
         }
     }
+}
+
+fn is_replication(message: &Message) -> bool {
+    use redis::Message::{Backlog, FullResync, Rdb, Stream};
+    matches!(message, Message::Redis(FullResync(_) | Rdb(_) | Stream(_) | Backlog(_)))
 }
 
 /// Returns `true` if a Redis server has crashed, also within this step. A database keeps its row.
@@ -139,6 +159,7 @@ fn removal(
     key: StoredKey,
     change: Option<Change>,
     request: Option<Request>,
+    is_replica: bool,
     look: &Look<'_>,
 ) -> Removal {
     let machine = look.machine(look.node);
@@ -152,7 +173,9 @@ fn removal(
         Removal::Crashed(machine.monotonic)
     } else if matches!(request, Some(Request::Delete | Request::DeleteOwn)) {
         Removal::Deleted
-    } else {
+    } else if is_replica {
         Removal::Replaced
+    } else {
+        Removal::Unexplained
     }
 }

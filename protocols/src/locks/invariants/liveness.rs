@@ -7,7 +7,9 @@ use sim_engine::{
 };
 
 use super::orphans::Orphans;
-use super::timing::{NO_LEADER, Timing, expiry_time, is_changing, suspension};
+use super::replies::can_stay;
+use super::timing::{Leaders, NO_LEADER, Timing, expiry_time, suspension};
+use super::turns::Turns;
 use super::{Delivery, Look, Recovery, server};
 use crate::kit::{RecoveryWatch, liveness, too_slow};
 use crate::locks::LockNode;
@@ -40,6 +42,8 @@ pub(super) struct LockLiveness {
     longest: Option<Wait>,
     longest_exempt: Option<Wait>,
     orphans: Orphans,
+    leaders: Leaders,
+    turns: Turns,
     exercised: u64,
 }
 
@@ -100,8 +104,9 @@ impl Invariant<LockNode> for LockLiveness {
         INFO.name
     }
 
-    fn reads(&self, _: &LockConfig) -> Reads {
-        Reads::FACTS.and(Reads::INCARNATIONS)
+    fn reads(&self, config: &LockConfig) -> Reads {
+        let requests = if can_stay(config) { Reads::MESSAGES } else { Reads::NOTHING };
+        Reads::FACTS.and(Reads::INCARNATIONS).and(requests)
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -110,17 +115,20 @@ impl Invariant<LockNode> for LockLiveness {
 
     fn delivered(&mut self, delivery: &Delivery<'_>) {
         self.orphans.note_delivery(delivery);
+        self.leaders.note_delivery(delivery);
     }
 
     fn look(&mut self, look: &Look<'_>) -> Result<(), Violation> {
         let memories = || look.node_list().ids().map(|id| (id, look.memory(id)));
-        if std::mem::replace(&mut self.is_changing, is_changing(look.config().design, memories())) {
+        let is_changing = self.leaders.is_changing(look.config().design, memories());
+        if std::mem::replace(&mut self.is_changing, is_changing) {
             self.due = self.due.max(look.at + expiry_time(look.config()));
         }
         if self.watch.is_on() {
             self.measure(look.at, look.config(), memories().map(|(_, memory)| memory));
         }
         self.orphans.note_step(look);
+        self.turns.note_step(look);
         if look.moment == Moment::Crash {
             // A client that stays down does not suspend the property, but its lock must expire.
             self.due = self.due.max(look.at + expiry_time(look.config()));
@@ -163,7 +171,9 @@ impl Invariant<LockNode> for LockLiveness {
         self.measure(recovery.at, recovery.config(), memories);
         let mut waits = self.longest.iter().chain(&self.longest_exempt).peekable();
         self.exercised += u64::from(waits.peek().is_some());
-        let Some(wait) = waits.find(|wait| wait.overdue > self.tolerated) else { return Ok(()) };
+        let Some(wait) = waits.find(|wait| wait.overdue > self.tolerated) else {
+            return self.turns.check(recovery, self.due);
+        };
         let client = recovery.node_list().name(wait.client);
         let ms = wait.length.as_millis();
         let why = format!("{client} waits for {ms} ms although no client holds the lock");

@@ -11,8 +11,10 @@ mod orphans;
 mod owners;
 mod queue;
 mod rejoin;
+mod replies;
 mod sessions;
 mod timing;
+mod turns;
 mod validity;
 mod writes;
 

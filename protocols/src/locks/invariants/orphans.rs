@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use sim_engine::{Moment, NodeId};
 
 use super::limits::{CRASHED_OWNER, LOST_REPLY, MISSING_EXPIRE};
+use super::replies::{Replies, can_stay};
 use super::{Delivery, Look};
 use crate::locks::config::{Design, LockConfig};
 use crate::locks::facts::Fact;
@@ -16,8 +17,7 @@ use crate::zab::{self, Outcome, Path};
 pub(super) struct Orphans {
     /// The clients that have crashed since they last acquired the lock.
     crashed: BTreeSet<NodeId>,
-    /// The clients that have acquired the lock since they last requested it.
-    informed: BTreeSet<NodeId>,
+    replies: Replies,
     /// The znodes whose names have reached their clients.
     named: BTreeSet<Path>,
 }
@@ -29,21 +29,20 @@ impl Orphans {
         {
             self.named.insert(*path);
         }
+        if can_stay(delivery.config()) {
+            self.replies.note_delivery(delivery);
+        }
     }
 
     pub(super) fn note_step(&mut self, look: &Look<'_>) {
         if look.moment == Moment::Crash {
             self.crashed.insert(look.node);
         }
-        for (_, fact) in look.facts() {
-            match fact {
-                Fact::LockRequested => drop(self.informed.remove(&look.node)),
-                Fact::LockAcquired { .. } => {
-                    self.crashed.remove(&look.node);
-                    self.informed.insert(look.node);
-                }
-                _ => {}
-            }
+        if look.facts().any(|(_, fact)| matches!(fact, Fact::LockAcquired { .. })) {
+            self.crashed.remove(&look.node);
+        }
+        if can_stay(look.config()) {
+            self.replies.note_step(look);
         }
     }
 
@@ -53,13 +52,13 @@ impl Orphans {
             let is_unknown = !config.recognizes_own && !self.named.contains(&lowest);
             return is_unknown.then_some(LOST_REPLY);
         }
-        let client = server.key().filter(|key| key.expires.is_none())?.client;
+        let key = server.key().filter(|key| key.expires.is_none())?;
         match config.design {
-            Design::SetnxExpire => Some(MISSING_EXPIRE),
+            Design::SetnxExpire => self.replies.has_lost_expire(key).then_some(MISSING_EXPIRE),
             Design::Database if config.expires() => None,
-            Design::Database if self.crashed.contains(&client) => Some(CRASHED_OWNER),
-            Design::Database if !config.recognizes_own && !self.informed.contains(&client) => {
-                Some(LOST_REPLY)
+            Design::Database if self.crashed.contains(&key.client) => Some(CRASHED_OWNER),
+            Design::Database if !config.recognizes_own => {
+                self.replies.has_lost_row(server.row_id()?).then_some(LOST_REPLY)
             }
             _ => None,
         }

@@ -4,7 +4,7 @@ use sim_engine::{
     Duration, EventId, Instant, Invariant, InvariantInfo, Moment, NodeId, Phase, Reads, Violation,
 };
 
-use super::timing::{NO_LEADER, expiry_time, is_changing, suspension};
+use super::timing::{Leaders, NO_LEADER, expiry_time, suspension};
 use super::{Delivery, Look, Recovery};
 use crate::kit::{RecoveryWatch, liveness, too_slow};
 use crate::locks::LockNode;
@@ -29,6 +29,7 @@ pub(super) struct ClientsReconnect {
     clients: VecMap<NodeId, Requests>,
     /// The time at which each client last heard from each server.
     replies: VecMap<(NodeId, NodeId), Instant>,
+    leaders: Leaders,
     exercised: u64,
 }
 
@@ -65,10 +66,11 @@ fn attempt_time(config: &LockConfig) -> Duration {
 }
 
 /// Progress needs a common leader, and the time to reach it.
-fn obstacle(recovery: &Recovery<'_>) -> Option<String> {
+fn obstacle(recovery: &Recovery<'_>, leaders: &Leaders) -> Option<String> {
     let config = recovery.config();
     let memories = recovery.node_list().ids().map(|id| (id, recovery.memory(id)));
-    let is_leaderless = recovery.phase == Phase::Ends && is_changing(config.design, memories);
+    let is_leaderless =
+        recovery.phase == Phase::Ends && leaders.is_changing(config.design, memories);
     let time = recovery.window.length();
     suspension(recovery)
         .or_else(|| too_slow("a connection", expiry_time(config), time))
@@ -89,6 +91,7 @@ impl Invariant<LockNode> for ClientsReconnect {
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_>) {
+        self.leaders.note_delivery(delivery);
         let role = |id| &delivery.node_list().node_spec(id).role;
         if self.watch.is_on()
             && matches!(role(delivery.to), LockRole::Client(_))
@@ -129,7 +132,7 @@ impl Invariant<LockNode> for ClientsReconnect {
                 self.clients.extend(clients.map(|client| (client, requests)));
             }
         }
-        if !self.watch.is_due_unless(recovery, obstacle) {
+        if !self.watch.is_due_unless(recovery, |it| obstacle(it, &self.leaders)) {
             return Ok(());
         }
         for (client, requests) in self.clients.iter() {

@@ -4,12 +4,14 @@ use std::collections::BTreeSet;
 
 use sim_engine::{DiskSpec, Duration, Link, NodeId, NodeList};
 
-use super::{Recovery, server};
+use super::{Delivery, Recovery, server};
 use crate::kit::{impairment, too_slow};
 use crate::locks::LockNode;
 use crate::locks::config::{Design, LockConfig};
+use crate::locks::message::Message;
 use crate::locks::roles::{LockRole, of_kind};
-use crate::redis::{Instance, MasterLink};
+use crate::redis::state::Command;
+use crate::redis::{self, Instance, MasterLink};
 
 /// A random offset and a random step together set a clock ahead by at most this time.
 const CLOCK_ERROR: Duration = Duration::secs(2);
@@ -111,22 +113,45 @@ pub(super) fn suspension(recovery: &Recovery<'_>) -> Option<String> {
         .or_else(|| Timing::of(recovery).obstacle())
 }
 
-/// Returns `true` during an election or a failover. Their protocols check that these end.
-pub(super) fn is_changing<'a>(
-    design: Design,
-    memories: impl Iterator<Item = (NodeId, Option<&'a LockNode>)>,
-) -> bool {
-    let mut servers = memories.filter_map(|(id, memory)| Some((id, server(memory)?)));
-    match design {
-        Design::Zookeeper => servers.any(|(_, server)| server.tree().is_none()),
-        Design::Replicated => {
-            let masters = servers.filter_map(|(id, server)| match server.redis()? {
-                Instance::Server(it) => Some(it.master().map_or(id, MasterLink::node)),
-                Instance::Sentinel(it) => Some(it.current_master()),
-                Instance::Member(_) => None,
-            });
-            masters.collect::<BTreeSet<_>>().len() > 1
+/// The changes of the leader of the servers.
+#[derive(Debug, Default)]
+pub(super) struct Leaders {
+    /// Whether `REPLICAOF NO ONE` has reached a server. Nothing else makes a second master.
+    has_promotion: bool,
+}
+
+impl Leaders {
+    pub(super) fn note_delivery(&mut self, delivery: &Delivery<'_>) {
+        if let Message::Redis(redis::Message::Command { command, .. }) = delivery.message {
+            self.has_promotion |= is_promotion(command);
         }
-        _ => false,
+    }
+
+    /// Returns `true` during an election or a failover. Their protocols check that these end.
+    pub(super) fn is_changing<'a>(
+        &self,
+        design: Design,
+        memories: impl Iterator<Item = (NodeId, Option<&'a LockNode>)>,
+    ) -> bool {
+        let mut servers = memories.filter_map(|(id, memory)| Some((id, server(memory)?)));
+        match design {
+            Design::Zookeeper => servers.any(|(_, server)| server.tree().is_none()),
+            Design::Replicated if self.has_promotion => {
+                let masters = servers.filter_map(|(id, server)| match server.redis()? {
+                    Instance::Server(it) => Some(it.master().map_or(id, MasterLink::node)),
+                    Instance::Sentinel(it) => Some(it.current_master()),
+                    Instance::Member(_) => None,
+                });
+                masters.collect::<BTreeSet<_>>().len() > 1
+            }
+            _ => false,
+        }
+    }
+}
+
+fn is_promotion(command: &Command) -> bool {
+    match command {
+        Command::Transaction(commands) => commands.iter().any(is_promotion),
+        _ => matches!(command, Command::ReplicaOf(None)),
     }
 }

@@ -6,10 +6,11 @@ use crate::embedded::Embedded;
 use crate::locks::durable::Disk;
 use crate::locks::facts::Fact;
 use crate::locks::message::Message;
-use crate::locks::roles::LockRole;
+use crate::locks::mutants::{MASTER_FOLLOWS, NX_IGNORED};
+use crate::locks::roles::{LockRole, of_kind};
 use crate::locks::state::{LOCK, Owner, StoredKey, key};
 use crate::locks::{Cx, LockNode, Out, Redis};
-use crate::redis::state::{Item, Refusal, Reply};
+use crate::redis::state::{Command, Item, Refusal, Reply};
 use crate::redis::{self, Instance, RedisNode};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -23,6 +24,21 @@ pub(super) struct RedisHost {
 
 fn expiry(item: Item) -> Option<Instant> {
     item.expires_at.map(|ms| Instant::ZERO + Duration::millis(ms))
+}
+
+/// Changes a command as a mutant understands it.
+fn mutate(cx: &Cx<'_>, command: &mut Command) {
+    match command {
+        Command::Set { if_absent, .. } if cx.mutant(NX_IGNORED) => *if_absent = false,
+        Command::CompareAndDelete(..) if cx.mutant(MASTER_FOLLOWS) && cx.incarnation() > 0 => {
+            let nodes = cx.node_list();
+            let replica = of_kind(nodes, "redis").find(|id| !nodes.node_spec(*id).role.is_master());
+            if replica.is_some() && cx.node_spec().role.is_master() {
+                *command = Command::ReplicaOf(replica);
+            }
+        }
+        _ => {}
+    }
 }
 
 impl RedisHost {
@@ -54,7 +70,12 @@ impl RedisHost {
             }
             caller = Some(link.peer);
         }
-        if let Some(event) = Redis::event(event) {
+        if let Some(mut event) = Redis::event(event) {
+            if let Event::Received { message: redis::Message::Command { command, .. }, .. } =
+                &mut event
+            {
+                mutate(cx, command);
+            }
             self.redis.step(&Redis, cx, &cx.config().redis, event, out);
             self.report_change(cx, caller, out);
         }

@@ -88,6 +88,10 @@ impl Server {
         }
     }
 
+    pub(super) fn row_id(&self) -> Option<u64> {
+        if let System::Database(disk) = &self.system { disk.row.map(|row| row.id) } else { None }
+    }
+
     /// The embedded Redis server or Sentinel.
     pub(super) fn redis(&self) -> Option<&Instance> {
         if let System::Redis(host) = &self.system { host.instance() } else { None }

@@ -6,7 +6,7 @@ use sim_engine::{Delivery, Ending, EventId, Key, Look, NodeId, Operation, Operat
 
 use super::drift::Reading;
 use super::fallbacks::Fallbacks;
-use super::mandates::Mandates;
+use super::mandates::{Mandates, Tenure};
 use crate::kit::{Answer, of_kind};
 use crate::primary_backup::BackupNode;
 use crate::primary_backup::config::{Acknowledgment, BackupConfig, Promotion, WaitPoint};
@@ -78,7 +78,8 @@ impl Failovers {
             }
             Message::Request(request) if matches!(request.operation, Operation::Read { .. }) => {
                 let read = |id| Reading::new(at, delivery.machine(id));
-                let limit = self.mandates.limit(to, read(to).clock, delivery.config(), read);
+                let tenure = Tenure { at, claim: read(to).clock };
+                let limit = self.mandates.limit(to, tenure, delivery.config(), read);
                 self.late_reads.extend(limit.map(|limit| ((to, from, request.seq), limit)));
             }
             _ => {}

@@ -70,7 +70,7 @@ impl Invariant<BackupNode> for Linearizable {
     }
 
     fn reads(&self, _: &BackupConfig) -> Reads {
-        Reads::MESSAGES.and(Reads::DISKS).and(Reads::WRITES)
+        Reads::MESSAGES.and(Reads::DISKS).and(Reads::WRITES).and(Reads::INCARNATIONS)
     }
 
     fn reads_deliveries(&self) -> bool {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Delivery, Instant, Look, NodeId};
+use sim_engine::{Delivery, Instant, Look, Moment, NodeId, Payload};
 
 use super::drift::{DRIFT, LeaseClocks, LeaseRequest, Reading, Readings};
 use crate::primary_backup::BackupNode;
@@ -22,6 +22,17 @@ pub(super) struct Mandates {
     epochs: VecMap<NodeId, u64>,
     /// The granted request of each server whose lease ends last.
     leases: VecMap<NodeId, LeaseRequest>,
+    /// When an epoch after its own has first reached the process of each server.
+    deposed_at: VecMap<NodeId, Instant>,
+}
+
+/// How long a server acts as primary.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Tenure {
+    /// The true time until which it has acted.
+    pub(super) at: Instant,
+    /// The time on its clock until which it claims or uses its lease.
+    pub(super) claim: Instant,
 }
 
 impl Mandates {
@@ -29,6 +40,11 @@ impl Mandates {
         let Delivery { from, to, at, .. } = *delivery;
         let term = delivery.config().term();
         let now = || Reading::new(at, delivery.machine(to));
+        if !delivery.config().leases
+            && self.epochs.get(&to).is_some_and(|own| delivery.message.epoch() > Some(*own))
+        {
+            self.deposed_at.entry(to).or_insert(at);
+        }
         match delivery.message {
             Message::Heartbeat(status) | Message::Renew(status) | Message::Report(status) => {
                 let sent = status.sent;
@@ -51,6 +67,10 @@ impl Mandates {
 
     /// The manager also sets its timer when it starts and when it promotes a server.
     pub(super) fn note_step(&mut self, look: &Look<'_, BackupNode>) {
+        // A crash can take the later epoch before it is on disk.
+        if look.moment == Moment::Boot {
+            self.deposed_at.remove(&look.node);
+        }
         let now = Reading::new(look.at, look.machine(look.node));
         if now.gains() {
             self.clocks.note_reading(look.node, now, look.config().term());
@@ -61,25 +81,27 @@ impl Mandates {
         if view.primary == Some(server) && self.epochs.get(&server) < Some(&view.epoch) {
             self.epochs.insert(server, view.epoch);
             self.primaries.insert(view.epoch, server);
+            self.deposed_at.remove(&server);
         }
     }
 
-    /// If a server has a successor, returns the known limit that lets it serve `until` this time of
-    /// its clock. `read` returns the clock of a node.
+    /// If a server has a successor, returns the known limit that lets it serve for so long.
+    /// `read` returns the clock of a node.
     pub(super) fn limit(
         &self,
         server: NodeId,
-        until: Instant,
+        tenure: Tenure,
         config: &BackupConfig,
         read: impl Fn(NodeId) -> Reading,
     ) -> Option<&'static str> {
         self.primaries.range(self.epochs.get(&server)? + 1..).next()?;
         if !config.leases {
-            return Some(NO_LEASE);
+            let is_unaware = self.deposed_at.get(&server).is_none_or(|at| tenure.at <= *at);
+            return is_unaware.then_some(NO_LEASE);
         }
         let lease = *self.leases.get(&server)?;
         let now = Readings { holder: read(server), issuer: read(lease.issuer) };
-        let keeps_term = until <= lease.sent + config.lease_term;
+        let keeps_term = tenure.claim <= lease.sent + config.lease_term;
         (keeps_term && self.clocks.has_drifted(lease, now, config.term())).then_some(DRIFT)
     }
 }

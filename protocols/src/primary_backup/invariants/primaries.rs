@@ -6,7 +6,7 @@ use sim_engine::{
 };
 
 use super::drift::Reading;
-use super::mandates::Mandates;
+use super::mandates::{Mandates, Tenure};
 use super::{FENCING, SINGLE_PRIMARY};
 use crate::primary_backup::BackupNode;
 use crate::primary_backup::config::{BackupConfig, BackupRole};
@@ -81,7 +81,8 @@ impl SinglePrimary {
     ) -> Result<(), Violation> {
         let successor = self.latest.filter(|new| new.server != old.server && new.since < old.until);
         let Some(new) = successor else { return Ok(()) };
-        let exemption = new.limit.or(self.mandates.limit(old.server, old.claim, config, read));
+        let tenure = Tenure { at: old.until, claim: old.claim };
+        let exemption = new.limit.or(self.mandates.limit(old.server, tenure, config, read));
         let overlap = old.until - new.since;
         let witness = [new.event, old.witness];
         let [old, new] = [old.server, new.server].map(|id| node_list.name(id));
@@ -114,7 +115,8 @@ impl SinglePrimary {
         };
         let Some(last) = last else {
             if let Some(until) = server.serves_until {
-                let limit = self.mandates.limit(node, until, look.config(), read);
+                let tenure = Tenure { at, claim: until };
+                let limit = self.mandates.limit(node, tenure, look.config(), read);
                 let previous =
                     self.latest.replace(Latest { server: node, since: at, event, limit });
                 self.exercised += u64::from(previous.is_some_and(|other| other.server != node));

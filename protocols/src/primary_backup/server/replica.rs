@@ -8,7 +8,9 @@ use crate::kit::{Answer, EventOf, only_node};
 use crate::primary_backup::config::Shipping;
 use crate::primary_backup::facts::Fact;
 use crate::primary_backup::message::{Alarm, Batch, Message, Status};
-use crate::primary_backup::mutants::{ACCEPT_OLD_TERM, IGNORE_EXPIRY, NO_TRUNCATION, TIMER_ONLY};
+use crate::primary_backup::mutants::{
+    ACCEPT_OLD_TERM, IGNORE_EXPIRY, IGNORE_SUCCESSOR, NO_TRUNCATION, TIMER_ONLY,
+};
 use crate::primary_backup::state::{Change, Disk, View, label, number};
 use crate::term::Term;
 
@@ -81,6 +83,13 @@ impl Replica {
 
     fn on_message(&mut self, cx: &Cx<'_>, from: NodeId, message: Message, out: &mut Out) {
         let epoch = sim_engine::Payload::epoch(&message).unwrap_or(self.disk.epoch);
+        if cx.mutant(IGNORE_SUCCESSOR)
+            && self.primary.is_some()
+            && epoch > self.disk.epoch
+            && matches!(message, Message::Rejection { .. } | Message::View(_))
+        {
+            return;
+        }
         if epoch > self.disk.epoch {
             self.enter(epoch, out);
         }

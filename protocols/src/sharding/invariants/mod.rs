@@ -3,23 +3,31 @@
 mod history;
 mod owners;
 mod rebalancing;
+mod service;
 mod write_offs;
 
-pub(super) use rebalancing::recovery_time;
+pub(super) use service::service_time;
 
 use sim_engine::{EventId, Invariant, InvariantInfo, Look, NodeId, Violation};
 
 use super::ShardingNode;
 use super::facts::Fact;
 use crate::kit::{
-    Checked, FactInvariant, LINEARIZABILITY, boxed, each_fact, each_recovery, safety,
+    Checked, FactInvariant, LINEARIZABILITY, OPERATIONS_SUCCEED, OperationsSucceed,
+    REQUESTS_ANSWERED, RequestsAnswered, boxed, each_fact, each_recovery, safety,
 };
 
 /// The known limit of a write-off: it restores keys only from the servers that remain.
 const ALL_COPIES_FAILED: &str = "a key is lost if all its servers are written off";
 
-pub(super) const INFO: &[InvariantInfo] =
-    &[MinimalMovement::INFO, owners::INFO, LINEARIZABILITY, rebalancing::INFO];
+pub(super) const INFO: &[InvariantInfo] = &[
+    MinimalMovement::INFO,
+    owners::INFO,
+    LINEARIZABILITY,
+    rebalancing::INFO,
+    REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
+];
 
 pub(super) fn all() -> Vec<Box<dyn Invariant<ShardingNode>>> {
     vec![
@@ -27,6 +35,8 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<ShardingNode>>> {
         boxed::<_, owners::KeysAtOwners>(),
         boxed::<_, history::Linearizable>(),
         each_recovery::<_, rebalancing::RebalancingEnds>(),
+        boxed::<_, RequestsAnswered<ShardingNode>>(),
+        boxed::<_, OperationsSucceed<ShardingNode>>(),
     ]
 }
 

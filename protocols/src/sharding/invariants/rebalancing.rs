@@ -24,11 +24,11 @@ fn change_time(config: &ShardingConfig, delays: Delays, copies: u64) -> Duration
 }
 
 /// Returns the time for a change that moves all copies of the initial keys.
-pub(in crate::sharding) fn recovery_time(config: &ShardingConfig, delays: Delays) -> Duration {
+pub(super) fn recovery_time(config: &ShardingConfig, delays: Delays) -> Duration {
     change_time(config, delays, u64::from(config.keys) * u64::from(config.replicas))
 }
 
-fn announced<'a>(recovery: &Recovery<'a, ShardingNode>) -> Option<&'a Plan> {
+pub(super) fn announced<'a>(recovery: &Recovery<'a, ShardingNode>) -> Option<&'a Plan> {
     recovery.durable(coordinator(recovery.node_list())).plan.as_ref()
 }
 
@@ -48,6 +48,12 @@ fn copies(recovery: &Recovery<'_, ShardingNode>, plan: &Plan) -> u64 {
     to_u64(plan.participants().into_iter().map(copies_from).sum())
 }
 
+/// Returns the time until all servers have adopted the announced map.
+pub(super) fn rest_of_change(recovery: &Recovery<'_, ShardingNode>) -> Duration {
+    let copies = announced(recovery).map_or(0, |plan| copies(recovery, plan));
+    change_time(recovery.config(), Delays::usual(recovery), copies)
+}
+
 #[derive(Debug, Default)]
 pub(super) struct RebalancingEnds {
     /// The version of the map when the faults ended.
@@ -61,8 +67,7 @@ impl RecoveryInvariant<ShardingNode> for RebalancingEnds {
         let plan = announced(recovery);
         let mut needed = vec![coordinator(recovery.node_list())];
         needed.extend(plan.into_iter().flat_map(Plan::participants));
-        let copies = plan.map_or(0, |plan| copies(recovery, plan));
-        let need = change_time(recovery.config(), Delays::usual(recovery), copies);
+        let need = rest_of_change(recovery);
         node_fault(recovery, &needed).or_else(|| unsettled(recovery, "rebalancing", need))
     }
 

@@ -4,8 +4,8 @@ use std::fmt::Debug;
 
 use protocols::compiled::Compiled;
 use sim_engine::{
-    Delivery, End, Invariant, InvariantResult, Look, Node, Outcome, Reads, Recovery, Spec,
-    Violation,
+    Delivery, End, Instant, Invariant, InvariantResult, Look, Node, NodeId, Outcome, Reads,
+    Recovery, Spec, Violation,
 };
 
 /// An invariant that is checked after every step, whatever it declares.
@@ -32,6 +32,10 @@ impl<N: Node> Invariant<N> for EveryStep<N> {
 
     fn delivered(&mut self, delivery: &Delivery<'_, N>) {
         self.0.delivered(delivery);
+    }
+
+    fn commanded(&mut self, at: Instant, node: NodeId, command: &N::Admin) {
+        self.0.commanded(at, node, command);
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, N>) -> Result<(), Violation> {

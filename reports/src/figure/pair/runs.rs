@@ -2,6 +2,7 @@
 
 use sim_engine::{EventId, Instant, NodeId};
 
+use crate::first_difference;
 use crate::report::{Change, Report};
 use crate::story::{Scene, Story, StoryStep};
 
@@ -32,7 +33,8 @@ impl<'a> Pair<'a> {
         if names[0] != names[1] || !is_whole || servers.len() > SERVERS_MAX {
             return None;
         }
-        let (a, b) = first.events.iter().zip(&second.events).find(|(a, b)| a != b)?;
+        let events = [first, second].map(|trace| trace.events.iter());
+        let (_, [Some(a), Some(b)]) = first_difference(events, PartialEq::eq) else { return None };
         let fork = (a.at, a.id).min((b.at, b.id));
         Some(Self { reports, scenes: reports.map(Scene::of), change, servers, fork })
     }

@@ -1,4 +1,4 @@
-//! The proof of an outage: its waits to scale, above the processes that they refer to.
+//! The figure of an outage: its waits to scale, above the processes that they refer to.
 
 mod claim;
 mod plot;
@@ -7,9 +7,8 @@ use sim_engine::{Meaning, NodeId};
 
 use self::claim::Claim;
 use self::plot::{Band, NAME_WIDTH_MAX, Plot};
-use super::Picture;
 use crate::lang::fragment;
-use crate::preset::{Detail, Preset, SLIDE};
+use crate::preset::{Preset, SLIDE};
 use crate::report::Report;
 use crate::story::{Scene, words};
 use crate::svg::shapes::scaled_page;
@@ -24,8 +23,8 @@ const NAME_WIDTH_MIN: Px = 800;
 
 /// One picture; for [`Preset::Steps`] one more for each sentence, which it adds. The last is whole.
 /// `None` unless the scenario selects this figure, and its client has an outage.
-pub(crate) fn pictures(report: &Report, preset: Preset) -> Option<Vec<Picture>> {
-    if report.detail != Detail::Lesson || report.subject.is_some() {
+pub(crate) fn pictures(report: &Report, preset: Preset) -> Option<Vec<String>> {
+    if report.subject.is_some() {
         return None;
     }
     let mut meanings = report.trace.meanings(report.trace.events.first()?).iter();
@@ -62,15 +61,14 @@ pub(crate) fn pictures(report: &Report, preset: Preset) -> Option<Vec<Picture>> 
         for sketch in [&frame].into_iter().chain(&sentences[..count]) {
             sketch.clone().of_class("outage").draw(&mut body);
         }
-        let svg = scaled_page(size, (width, height), &report.title, &description, &body.finish());
-        Picture { svg, collisions: Vec::new() }
+        scaled_page(size, (width, height), &report.title, &description, &body.finish())
     };
     let all = sentences.len();
     let counts = if preset == Preset::Steps { 0..=all } else { all..=all };
     Some(counts.map(picture).collect())
 }
 
-fn page_size(preset: Preset, (width, height): (Px, Px)) -> (Px, Px) {
+pub(super) fn page_size(preset: Preset, (width, height): (Px, Px)) -> (Px, Px) {
     match preset {
         Preset::Slide | Preset::Steps => SLIDE,
         Preset::Readme => {

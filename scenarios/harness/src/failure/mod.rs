@@ -4,10 +4,12 @@
 mod allowed;
 mod fewer_nodes;
 mod folder;
+mod idle;
 mod mutants;
 mod nearby;
 mod of_test;
 mod origin;
+mod other_delays;
 mod pinned;
 mod recheck;
 mod regression;
@@ -62,6 +64,9 @@ pub struct Failure {
     pub system: String,
     /// The seed, as a string because JavaScript would lose digits.
     pub seed: String,
+    /// The seed in which it was found, if minimizing has replaced that one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    original_seed: Option<String>,
     pub invariant: String,
     /// The time and the message of the violation, for readers.
     pub at: String,
@@ -126,6 +131,7 @@ impl Failure {
             scenario: prepared.scenario.clone(),
             system: prepared.system.clone(),
             seed: seed.to_string(),
+            original_seed: None,
             invariant: invariant.to_owned(),
             at: String::new(),
             why: String::new(),
@@ -240,7 +246,12 @@ impl Failure {
 
     /// The default name of its file, without an extension.
     pub fn name(&self) -> String {
-        format!("{}-{}-{}-{}", self.scenario, self.system, self.seed, self.invariant)
+        format!("{}-{}-{}-{}", self.scenario, self.system, self.original_seed(), self.invariant)
+    }
+
+    /// The seed in which it was found. A minimized run can have another one.
+    pub(crate) fn original_seed(&self) -> &str {
+        self.original_seed.as_deref().unwrap_or(&self.seed)
     }
 
     /// The scenario to run.

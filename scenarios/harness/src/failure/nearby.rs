@@ -19,7 +19,7 @@ const SCALE_MIN: u64 = 250_000;
 const GAP_MIN: u64 = 1_000;
 
 /// The new time of each moment of a run, in nanoseconds.
-type Times = BTreeMap<u64, u64>;
+pub(super) type Times = BTreeMap<u64, u64>;
 
 /// The nearby run with this number. The first one only lasts longer.
 pub(super) fn nearby(failure: &Failure, seed: u64, number: u16) -> Failure {
@@ -44,7 +44,7 @@ fn entries<'r>(run: &'r mut Value, list: &str) -> impl Iterator<Item = &'r mut V
 }
 
 /// The times at which a step or an operation begins, or a fault ends.
-fn moments(run: &Value) -> BTreeSet<u64> {
+pub(super) fn moments(run: &Value) -> BTreeSet<u64> {
     let mut moments = BTreeSet::new();
     for entry in ["steps", "operations"].iter().filter_map(|list| run[list].as_array()).flatten() {
         let Some(at) = nanos(&entry["at"]) else { continue };
@@ -52,6 +52,12 @@ fn moments(run: &Value) -> BTreeSet<u64> {
         moments.extend(nanos(&entry["lasts"]).map(|lasts| at + lasts));
     }
     moments
+}
+
+/// Gives all steps and operations their new times.
+pub(super) fn reschedule_all(run: &mut Value, times: &Times) {
+    entries(run, "steps").for_each(|step| reschedule(step, times));
+    entries(run, "operations").for_each(|operation| reschedule(operation, times));
 }
 
 /// Gives a step or an operation its new times.
@@ -92,8 +98,7 @@ impl Draw {
     /// Shifts steps and operations. Returns an upper bound of their delays.
     fn shift(&mut self, run: &mut Value) -> u64 {
         let times = self.times(&moments(run));
-        entries(run, "steps").for_each(|step| reschedule(step, &times));
-        entries(run, "operations").for_each(|operation| reschedule(operation, &times));
+        reschedule_all(run, &times);
         let delay = times.iter().map(|(old, new)| new.saturating_sub(*old)).max().unwrap_or(0);
         if !self.one_in(3) {
             return delay;

@@ -2,9 +2,10 @@
 //!
 //! Settings return to their defaults first. Then delta debugging removes large parts, halves of
 //! them, and single elements. The result is 1-minimal: without any one setting, step, operation or
-//! node there is no violation. Between these rounds the rest is simplified: round times, shorter
-//! faults, fixed delays. Candidates run in parallel, and the first one with the violation is taken,
-//! so the result does not depend on the number of threads.
+//! node there is no violation. Between these rounds the rest is simplified: an earlier start, round
+//! times, shorter faults, fixed delays. Then other seeds are tried without the parts that only
+//! this seed needs. Candidates run in parallel, and the first one with the violation is taken, so
+//! the result does not depend on the number of threads.
 //!
 //! If the violation needs a mutant, a candidate counts only if it needs the mutant too. Otherwise
 //! the result could show another cause, such as a default setting with a weaker guarantee. A mutant
@@ -13,22 +14,28 @@
 use serde_json::{Value, json};
 use sim_engine::{Duration, ViolationRecord};
 
-use super::{Failure, Shrunk, fewer_nodes, simplify};
+use super::nearby::moments;
+use super::{Failure, Shrunk, fewer_nodes, idle, simplify, violation_of};
 use crate::document::Problem;
 use crate::sweep::{Clock, Workers, catch};
 
 /// The largest number of rounds.
 const ROUNDS_MAX: u32 = 6;
 
+/// Reading and checking a run takes about as long as this many events.
+const SETUP_EVENTS: u64 = 500;
+
 /// A failure that is being minimized.
 #[derive(Debug)]
-struct Shrinker<'c> {
+pub(super) struct Shrinker<'c> {
     workers: &'c Workers,
     deadline: Option<Clock>,
-    best: Failure,
-    violation: ViolationRecord,
+    pub(super) best: Failure,
+    pub(super) violation: ViolationRecord,
     needs_mutant: bool,
     runs: u64,
+    /// The work so far, in events: unlike a time, it is the same on each machine.
+    pub(super) cost: u64,
 }
 
 /// A minimized failure with the number of runs that were needed.
@@ -50,25 +57,11 @@ pub fn shrink_until(
     deadline: Option<Clock>,
 ) -> Result<Small, Problem> {
     let before = failure.shrunk.map_or_else(|| failure.size(), |shrunk| shrunk.before);
-    let Some(violation) = failure.find_violation()? else {
-        return Err(Problem::new(format!("this run does not violate `{}`", failure.invariant)));
-    };
-    // Without the mutant, a known limit can take the place of the bug.
-    let correct = failure.without_mutant().and_then(|correct| {
-        let again = find_violation(&correct)?;
-        (again.exemption == violation.exemption).then_some((correct, again))
-    });
-    let (best, violation) = correct.unwrap_or_else(|| (failure.clone(), violation));
-    let needs_mutant = best.needs_mutant();
-    let mut shrinker = Shrinker { workers, deadline, best, violation, needs_mutant, runs: 1 };
-    shrinker.remove_parts()?;
-    for _ in 0..ROUNDS_MAX {
-        let last = shrinker.best.run.clone();
-        shrinker.simplify()?;
-        if shrinker.best.run == last {
-            break;
-        }
-        shrinker.remove_parts()?;
+    let mut shrinker = Shrinker::new(failure, workers, deadline)?;
+    shrinker.minimize()?;
+    // With the rounds that follow, the work is about doubled.
+    if shrinker.try_other_delays(shrinker.cost / 3 * 2)? {
+        shrinker.minimize()?;
     }
     let Shrinker { best, violation, runs, .. } = shrinker;
     let shrunk = Some(Shrunk { before, after: best.size() });
@@ -80,7 +73,7 @@ pub fn shrink_until(
 }
 
 /// The run without `size` consecutive entries of a list.
-fn without_part(run: &Value, list: &str, from: usize, size: usize) -> Value {
+pub(super) fn without_part(run: &Value, list: &str, from: usize, size: usize) -> Value {
     let mut run = run.clone();
     if let Some(entries) = run[list].as_array_mut() {
         entries.drain(from..entries.len().min(from + size));
@@ -88,7 +81,44 @@ fn without_part(run: &Value, list: &str, from: usize, size: usize) -> Value {
     run
 }
 
-impl Shrinker<'_> {
+impl<'c> Shrinker<'c> {
+    pub(super) fn new(
+        failure: &Failure,
+        workers: &'c Workers,
+        deadline: Option<Clock>,
+    ) -> Result<Self, Problem> {
+        let Some(violation) = failure.find_violation()? else {
+            return Err(Problem::new(format!("this run does not violate `{}`", failure.invariant)));
+        };
+        // Without the mutant, a known limit can take the place of the bug.
+        let correct = failure.without_mutant().and_then(|correct| {
+            let again = find_violation(&correct)?;
+            (again.exemption == violation.exemption).then_some((correct, again))
+        });
+        let (best, violation) = correct.unwrap_or_else(|| (failure.clone(), violation));
+        let needs_mutant = best.needs_mutant();
+        Ok(Self { workers, deadline, best, violation, needs_mutant, runs: 1, cost: 0 })
+    }
+
+    /// Removes and simplifies in turn. The seed stays.
+    fn minimize(&mut self) -> Result<(), Problem> {
+        self.remove_parts()?;
+        for _ in 0..ROUNDS_MAX {
+            let last = self.best.run.clone();
+            self.simplify()?;
+            if self.best.run == last {
+                break;
+            }
+            self.remove_parts()?;
+        }
+        Ok(())
+    }
+
+    /// Returns true after the deadline or an interrupt.
+    pub(super) fn must_stop(&self) -> bool {
+        self.workers.is_interrupted() || self.deadline.is_some_and(|end| Clock::now() >= end)
+    }
+
     /// Takes the first run with the violation. Returns false if there is none.
     fn try_runs(&mut self, runs: &[Value]) -> Result<bool, Problem> {
         Ok(self.try_changes(runs, |_, run| run.clone())?.is_some())
@@ -101,27 +131,43 @@ impl Shrinker<'_> {
         changes: &[C],
         apply: impl Fn(&Value, &C) -> Value + Sync,
     ) -> Result<Option<usize>, Problem> {
+        self.try_failures(changes, |best, change| Failure {
+            run: apply(&best.run, change),
+            ..best.clone()
+        })
+    }
+
+    /// The same for changes that may replace the seed.
+    pub(super) fn try_failures<C: Sync>(
+        &mut self,
+        changes: &[C],
+        apply: impl Fn(&Failure, &C) -> Failure + Sync,
+    ) -> Result<Option<usize>, Problem> {
         let n = u64::try_from(changes.len()).unwrap_or(u64::MAX);
         let best = &self.best;
         let exemption = self.violation.exemption;
         let test = |n: u64| {
-            let run = apply(&best.run, changes.get(usize::try_from(n).ok()?)?);
-            let candidate = Failure { run, ..best.clone() };
-            let violation = find_violation(&candidate).filter(|it| it.exemption == exemption)?;
+            let change = usize::try_from(n).ok().and_then(|index| changes.get(index));
+            let Some(change) = change else { return (0, None) };
+            let candidate = apply(best, change);
+            let (cost, violation) = cost_and_violation(&candidate);
+            let Some(violation) = violation.filter(|it| it.exemption == exemption) else {
+                return (cost, None);
+            };
             let has_same_cause = !self.needs_mutant || candidate.needs_mutant();
-            has_same_cause.then_some((candidate.run, violation))
+            let runs = 1 + u64::from(self.needs_mutant);
+            (runs * cost, has_same_cause.then(|| Box::new((candidate, violation))))
         };
         let done = self.workers.each(0..n, self.deadline, &|| Ok(()), &|(), n| {
-            let found = test(n);
+            let (cost, found) = test(n);
             let is_found = found.is_some();
-            (found, is_found)
+            ((cost, found), is_found)
         })?;
         let tried = done.results.len();
         self.runs += u64::try_from(tried).unwrap_or(u64::MAX);
-        let Some((run, violation)) = done.results.into_iter().last().flatten() else {
-            return Ok(None);
-        };
-        (self.best.run, self.violation) = (run, violation);
+        self.cost += done.results.iter().map(|(cost, _)| cost).sum::<u64>();
+        let Some((_, Some(found))) = done.results.into_iter().last() else { return Ok(None) };
+        (self.best, self.violation) = *found;
         Ok(Some(tried - 1))
     }
 
@@ -129,7 +175,7 @@ impl Shrinker<'_> {
     fn remove_parts(&mut self) -> Result<(), Problem> {
         loop {
             let last = self.best.run.clone();
-            self.end_with_violation()?;
+            self.end_after_violation(Duration::ZERO)?;
             self.restore_defaults()?;
             self.remove_from("steps")?;
             self.remove_from("operations")?;
@@ -179,10 +225,10 @@ impl Shrinker<'_> {
         Ok(())
     }
 
-    /// Ends the run at the violation.
-    fn end_with_violation(&mut self) -> Result<(), Problem> {
+    /// Ends the run `slack` after the violation, unless it ends earlier.
+    pub(super) fn end_after_violation(&mut self, slack: Duration) -> Result<(), Problem> {
         let millis = self.violation.at.nanos().div_ceil(1_000_000);
-        let end = Duration::millis(millis);
+        let end = Duration::millis(millis) + slack;
         if simplify::length(&self.best.run["duration"]).is_none_or(|length| length <= end) {
             return Ok(());
         }
@@ -194,14 +240,20 @@ impl Shrinker<'_> {
             let before: Value = entries.filter(is_before).cloned().collect();
             run[list] = before;
         }
-        run["duration"] = json!(end);
+        // A fault that lasts beyond the end is invalid.
+        let last = Duration::nanos(moments(&run).pop_last().unwrap_or(0));
+        run["duration"] = json!(end.max(last));
+        if run == self.best.run {
+            return Ok(());
+        }
         self.try_runs(&[run]).map(|_| ())
     }
 
     /// Simplifies the values of the run one by one.
     fn simplify(&mut self) -> Result<(), Problem> {
+        self.try_changes(&idle::cuts_of_start(&self.best.run), idle::without)?;
         for path in simplify::paths(&self.best.run) {
-            if self.deadline.is_some_and(|deadline| Clock::now() >= deadline) {
+            if self.must_stop() {
                 return Ok(());
             }
             self.try_runs(&simplify::simpler(&self.best.run, &path))?;
@@ -213,7 +265,13 @@ impl Shrinker<'_> {
 
 /// The violation of a failure, if there is one. An invalid run has none.
 pub(super) fn find_violation(failure: &Failure) -> Option<ViolationRecord> {
-    catch(|| failure.find_violation().ok().flatten()).ok().flatten()
+    cost_and_violation(failure).1
+}
+
+fn cost_and_violation(failure: &Failure) -> (u64, Option<ViolationRecord>) {
+    let outcome = catch(|| failure.ready().ok().map(|ready| ready.outcome())).ok().flatten();
+    let Some(outcome) = outcome else { return (SETUP_EVENTS, None) };
+    (SETUP_EVENTS + outcome.events, violation_of(&outcome, &failure.invariant).cloned())
 }
 
 #[cfg(test)]

@@ -14,21 +14,31 @@ use crate::sweep::guarded;
 /// The failure files that the tests of this process have written.
 static WRITTEN: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 
-/// Writes a failure file, and its figure and page if they can be drawn. Returns its path.
-pub(super) fn write(failure: &Failure, folder: &Path, name: &str) -> Result<PathBuf, Problem> {
+/// The recorded run of a failure, unless the code under test panics in it.
+pub(super) fn report_of(failure: &Failure, name: &str) -> Option<Report> {
     let report = guarded(|| {
         let Ready { prepared, seed } = failure.ready()?;
         let command = format!("Test::regressions replays {name}.json");
         let subject = Some(failure.invariant.clone());
         Ok(Report { subject, ..recorded(&prepared, seed, command) })
     });
+    report.ok()
+}
+
+/// Writes a failure file, and its figure and page if they can be drawn. Returns its path.
+pub(super) fn write(
+    failure: &Failure,
+    report: Option<&Report>,
+    folder: &Path,
+    name: &str,
+) -> Result<PathBuf, Problem> {
     let mut files = Files::default();
     files.add(format!("{name}.json"), failure.text());
-    if let Ok(report) = report {
+    if let Some(report) = report {
         // A report without a source has a page without the engine, which lacks the user's code.
         for extension in ["svg", "html"] {
             let format = reports::formats::find(extension).expect("both are formats");
-            if let Ok(text) = guarded(|| Ok((format.render)(&report))) {
+            if let Ok(text) = guarded(|| Ok((format.render)(report))) {
                 files.add(format!("{name}.{extension}"), text);
             }
         }

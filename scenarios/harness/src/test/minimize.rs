@@ -83,19 +83,21 @@ mod tests {
     fn a_later_seed_with_a_smaller_failure_is_reported_with_any_number_of_threads() {
         let test = Test::new(&fake::shipped("raft-chaos").unwrap()).mutant("no-dedupe");
         let sweep = test.sweep("raft");
-        let smallest = |others: &[u64], jobs| {
+        let smallest = |first, others: &[u64], jobs| {
             let minimizer = Minimizer {
                 sweep: &sweep,
                 invariant: "exactly-once",
                 command: &|seed| format!("seed {seed}"),
                 workers: &Workers::new(Some(jobs)),
             };
-            minimizer.smallest(2, others).unwrap()
+            minimizer.smallest(first, others).unwrap()
         };
-        let alone = smallest(&[], 2);
-        let best = smallest(&[3, 4], 1);
-        assert!(parts(&best) < parts(&alone), "{}\n{}", best.text(), alone.text());
-        assert_eq!(best.command, format!("seed {}", best.seed));
-        assert_eq!(smallest(&[3, 4], 3).text(), best.text());
+        let mut alone = [2, 3].map(|seed| (parts(&smallest(seed, &[], 2)), seed));
+        alone.sort_unstable();
+        let [(fewest, later), (_, first)] = alone;
+        let best = smallest(first, &[later], 1);
+        assert!(parts(&best) <= fewest.max(PARTS_ENOUGH), "{alone:?}\n{}", best.text());
+        assert_eq!(best.command, format!("seed {}", best.original_seed()));
+        assert_eq!(smallest(first, &[later], 3).text(), best.text());
     }
 }

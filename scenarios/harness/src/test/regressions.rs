@@ -4,7 +4,7 @@ use std::path::Path;
 
 use reports::sweep::{Judgment, Replayed, count};
 
-use super::files::{unwritable, write};
+use super::files::{report_of, unwritable, write};
 use super::verdict::{Results, TestError};
 use super::{Test, catch_panics, note};
 use crate::document::Problem;
@@ -48,7 +48,8 @@ impl Test {
                 sentences.push(format!("{file}: `Test::accept` or `{command}` accepts it"));
             } else if let Some(nearby) = recheck.nearby() {
                 let name = Path::new(&file).file_stem().unwrap_or_default().to_string_lossy();
-                sentences.push(match write(nearby, Path::new(NEARBY), &name) {
+                let report = report_of(nearby, &name);
+                sentences.push(match write(nearby, report.as_ref(), Path::new(NEARBY), &name) {
                     Ok(path) => format!("{file}: that run is {}", path.display()),
                     Err(problem) => format!("{file}: `{command}` shows that run; {problem}"),
                 });

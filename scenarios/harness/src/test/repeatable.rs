@@ -1,5 +1,6 @@
 //! Finds randomness that does not come from the seed: such a run cannot be minimized or repeated.
 
+use reports::first_difference;
 use sim_engine::{EventKind, NodeId, Recording, Trace, TraceEvent};
 
 use super::inspection::{Depth, at_depth};
@@ -24,7 +25,8 @@ pub(super) fn difference(prepared: &Prepared, seed: u64, depth: Depth) -> Option
 
 fn first_events(first: &Trace, second: &Trace) -> Option<[String; 2]> {
     let events = |trace| described(trace).chain([format!("the run ends at {}", trace.end)]);
-    let (one, other) = events(first).zip(events(second)).find(|(one, other)| one != other)?;
+    let (_, next) = first_difference([events(first), events(second)], PartialEq::eq);
+    let [Some(one), Some(other)] = next else { return None };
     Some([format!("the first event that differs: {one}"), format!("in the other run: {other}")])
 }
 

@@ -4,10 +4,11 @@ use std::fmt::Write as _;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+use reports::proof;
 use reports::sweep::Judgment;
 use sim_engine::Recording;
 
-use super::files::{remove, was_written, write};
+use super::files::{remove, report_of, was_written, write};
 use super::inspection::{Depth, at_depth, take_disks};
 use super::listing::{Listing, SHOW};
 use super::verdict::{Results, TestError};
@@ -16,6 +17,7 @@ use crate::document::Problem;
 use crate::failure::{Failure, REPLAY, Shrunk, replay_command};
 use crate::file::words::{action, lasting, when};
 use crate::run::{Run, prepare, run};
+use crate::sweep::guarded;
 
 /// The most steps and operations that are printed.
 const LINES_MAX: usize = 40;
@@ -31,8 +33,11 @@ impl Test {
     pub(super) fn save(&self, failure: &Failure) -> Result<Saved, Problem> {
         // Tests of several mutants may share the folder.
         let mutant = self.mutant.as_ref().map(|mutant| format!("+{mutant}")).unwrap_or_default();
-        let path = write(failure, &self.out, &format!("{}{mutant}", failure.name()))?;
-        Ok(Saved { text: described(failure, &path)?, path })
+        let name = format!("{}{mutant}", failure.name());
+        let report = report_of(failure, &name);
+        let path = write(failure, report.as_ref(), &self.out, &name)?;
+        let rows = report.and_then(|report| guarded(|| Ok(proof::rows(&report))).ok().flatten());
+        Ok(Saved { text: described(failure, rows, &path)?, path })
     }
 
     /// Removes the failure files of this test's seeds, unless this process has written them: one
@@ -50,7 +55,8 @@ impl Test {
             else {
                 continue;
             };
-            let was_run = failure.seed.parse().is_ok_and(|seed| self.seeds.contains(&seed));
+            let was_run =
+                failure.original_seed().parse().is_ok_and(|seed| self.seeds.contains(&seed));
             if was_run && self.is_own(&failure) {
                 remove(&path);
             }
@@ -106,7 +112,7 @@ fn replay(mut failure: Failure, path: &Path) -> Result<(), TestError> {
     failure.why = violation.why;
     let mut results = Results::default();
     results.add(Judgment::NotMet, vec![format!("{} fails again", path.display())]);
-    let text = described(&failure, path)?;
+    let text = described(&failure, None, path)?;
     results.add_failure(Ok(Saved { text, path: path.to_owned() }));
     results.verdict()
 }
@@ -116,7 +122,8 @@ fn show(steps: &str) {
     let _unreportable = writeln!(std::io::stderr(), "{steps}");
 }
 
-fn described(failure: &Failure, path: &Path) -> Result<String, Problem> {
+/// The violation, what remains of the scenario, the rows if there are any, and the files.
+fn described(failure: &Failure, rows: Option<String>, path: &Path) -> Result<String, Problem> {
     let Failure { invariant, at, why, .. } = failure;
     let file = failure.scenario()?.file;
     let steps = file.steps.iter().map(|step| {
@@ -142,6 +149,9 @@ fn described(failure: &Failure, path: &Path) -> Result<String, Problem> {
     }
     if lines.len() > LINES_MAX {
         let _infallible = writeln!(text, "    and {} more", lines.len() - LINES_MAX);
+    }
+    if let Some(rows) = rows {
+        let _infallible = writeln!(text, "\n{rows}");
     }
     for (name, extension) in [("figure", "svg"), ("page", "html")] {
         let beside = path.with_extension(extension);

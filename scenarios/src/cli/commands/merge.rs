@@ -66,6 +66,7 @@ pub(crate) fn answer(arguments: &MergeArguments) -> Result<Answer, Problem> {
     }
     let baseline = arguments.printing.prepare(arguments.out.as_deref(), true)?;
     arguments.out.as_deref().map_or(Ok(()), check_path)?;
+    let mut rows = reports::sweep::FailureRows::new();
     let mut mishaps = Mishaps::default();
     let names = summary_files(arguments, &mut mishaps)?;
     if names.is_empty() {
@@ -97,11 +98,11 @@ pub(crate) fn answer(arguments: &MergeArguments) -> Result<Answer, Problem> {
             mishaps.keep(remove_failures(folder, ""));
         }
         if mishaps.keep(all.write(folder).map_err(|error| io_problem(folder, &error))).is_some() {
-            write_report(folder, &wholes, &baseline, &Workers::new(None), &mut mishaps);
+            rows = write_report(folder, &wholes, &baseline, &Workers::new(None), &mut mishaps);
             folders = vec![folder.clone()];
         }
     }
-    let swept = Swept { summaries: wholes, reasons: Vec::new(), is_interrupted: false };
+    let swept = Swept { summaries: wholes, reasons: Vec::new(), is_interrupted: false, rows };
     Ok(printed(&swept, &arguments.printing, &folders, 1, mishaps))
 }
 

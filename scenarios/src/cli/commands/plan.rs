@@ -25,6 +25,7 @@ use crate::cli::ranges::{SeedRange, Shard, budget};
 use crate::cli::records::{self, Records};
 use crate::cli::{command, files, folder, interrupt, unjudged};
 use crate::scenario::Scenario;
+use reports::sweep::FailureRows;
 
 /// The failure file and the figure of a run with more operations take seconds.
 const LONG_RUN_OPERATIONS: u64 = 5_000;
@@ -149,7 +150,7 @@ impl Plan<'_> {
             reasons.push(unjudged::of_sweep(sweep, summary, &limited));
         }
         bar.finish_and_clear();
-        let mut swept = Swept { summaries, reasons, is_interrupted };
+        let mut swept = Swept { summaries, reasons, is_interrupted, rows: FailureRows::new() };
         let Some(folder) = folder else { return Ok(swept) };
         if is_interrupted {
             crate::cli::progress::note("note: writing the files; Ctrl-C again ends at once");
@@ -163,7 +164,7 @@ impl Plan<'_> {
             ));
         }
         mishaps.keep(records.map_or(Ok(()), Records::keep));
-        self.write(&sweeps, &mut swept.summaries, folder, baseline, mishaps);
+        swept.rows = self.write(&sweeps, &mut swept.summaries, folder, baseline, mishaps);
         Ok(swept)
     }
 
@@ -175,7 +176,7 @@ impl Plan<'_> {
         folder: &Path,
         baseline: &[SweepSummary],
         mishaps: &mut Mishaps,
-    ) {
+    ) -> FailureRows {
         let suffix = self.limits.suffix();
         if announce_long_failures(summaries) {
             // A command that is killed now must leave its verdict behind.
@@ -189,9 +190,10 @@ impl Plan<'_> {
             }
         }
         let written = write_summaries(summaries, &suffix, folder);
-        if mishaps.keep(written).is_some() && self.limits.is_whole() {
-            write_report(folder, summaries, baseline, &Workers::new(self.limits.jobs), mishaps);
+        if mishaps.keep(written).is_none() || !self.limits.is_whole() {
+            return FailureRows::new();
         }
+        write_report(folder, summaries, baseline, &Workers::new(self.limits.jobs), mishaps)
     }
 }
 

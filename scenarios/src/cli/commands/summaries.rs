@@ -45,6 +45,8 @@ pub(super) struct Swept {
     /// further runs, so it is no part of a summary, which must be the same after `merge`.
     pub(super) reasons: Vec<Vec<String>>,
     pub(super) is_interrupted: bool,
+    /// The rows of the failures that the report has minimized.
+    pub(super) rows: sweep::FailureRows,
 }
 
 impl Swept {
@@ -114,10 +116,15 @@ impl Printing {
     }
 
     /// Writes the JUnit report. On GitHub, returns the annotations of the workflow.
-    pub(super) fn report_to_ci(&self, summaries: &[SweepSummary], mishaps: &mut Mishaps) -> String {
+    pub(super) fn report_to_ci(
+        &self,
+        summaries: &[SweepSummary],
+        rows: &sweep::FailureRows,
+        mishaps: &mut Mishaps,
+    ) -> String {
         if let Some(file) = &self.junit {
             let mut draft = files::Drafts::default();
-            let drafted = draft.add(file, sweep::junit(summaries));
+            let drafted = draft.add(file, sweep::junit_with_rows(summaries, rows));
             let written = drafted.and_then(|()| draft.keep().map_err(|(_, error)| error));
             mishaps.keep(written.map_err(|error| io_problem(file, &error)));
         }
@@ -217,7 +224,7 @@ pub(super) fn printed(
     mut mishaps: Mishaps,
 ) -> Answer {
     let located = &locate_failures(&swept.explained(), folders);
-    let notes = printing.report_to_ci(located, &mut mishaps);
+    let notes = printing.report_to_ci(located, &swept.rows, &mut mishaps);
     let out = match printing.format {
         Format::Json => {
             swept.note_reasons(&|summary| !summary.awaits_merge(), &mut mishaps);

@@ -17,27 +17,38 @@ use crate::cli::engine::Location;
 use crate::cli::files::Files;
 use crate::cli::mishaps::Mishaps;
 use crate::cli::{command, engine, output};
+use reports::sweep::FailureRows;
 
 /// The time for minimizing all failures of a report.
 const SHRINK_TIME: Duration = Duration::from_secs(20);
 
-/// Adds the report to a folder with the charts and failure files.
+/// Adds the report to a folder with the charts and failure files. Returns the rows of the failures
+/// that were not expected, and notes those of the first one.
 pub(super) fn write_report(
     folder: &Path,
     summaries: &[SweepSummary],
     baseline: &[SweepSummary],
     workers: &Workers,
     mishaps: &mut Mishaps,
-) {
+) -> FailureRows {
     let deadline = Clock::now() + SHRINK_TIME;
     let mut pictures = Vec::new();
     let mut notes = String::new();
+    let mut all_rows = FailureRows::new();
     for (index, summary) in summaries.iter().enumerate() {
         let failures = summary.violated.iter().map(|violated| {
             let deadline = (!violated.expected).then_some(deadline);
             let file = violated.failure.as_ref()?;
             let shown = guarded(|| show(folder, file, workers, deadline));
-            shown.map_err(|problem| writeln!(notes, "no figure in the report: {problem}")).ok()
+            let noted = |problem| writeln!(notes, "no figure in the report: {problem}");
+            let (shown, rows) = shown.map_err(noted).ok()?;
+            if let Some(rows) = rows.filter(|_| !violated.expected) {
+                if all_rows.is_empty() {
+                    let _infallible = writeln!(notes, "\n{}\n{rows}", shown.violation);
+                }
+                all_rows.insert((summary.label(), violated.invariant.clone()), rows);
+            }
+            Some(shown)
         });
         let chart = chart_name(summaries, index, "");
         pictures.push(SweepPictures { chart, failures: failures.collect() });
@@ -51,15 +62,16 @@ pub(super) fn write_report(
     if mishaps.keep(files.write(folder).map_err(|error| io_problem(folder, &error))).is_some() {
         mishaps.note(&format!("report: {}\n", folder.join("report.html").display()));
     }
+    all_rows
 }
 
-/// Writes the player of a failure. With a deadline, it is minimized first.
+/// Writes the player of a failure. With a deadline, it is minimized first. Also returns its rows.
 fn show(
     folder: &Path,
     file: &str,
     workers: &Workers,
     deadline: Option<Clock>,
-) -> Result<ShownFailure, Problem> {
+) -> Result<(ShownFailure, Option<String>), Problem> {
     let mut failure =
         Failure::load(crate::registry::shipped(), &folder.join(file).to_string_lossy())?;
     let mut stem = file.trim_end_matches(".json").to_owned();
@@ -88,7 +100,8 @@ fn show(
     files.add(format!("{stem}.html"), player::html(&report));
     files.write(folder).map_err(|error| io_problem(folder, &error))?;
     let run = if failure.shrunk.is_some() { "In the minimized run, at" } else { "At" };
-    Ok(ShownFailure { stem, violation: format!("{run} {}: {}", failure.at, failure.why), note })
+    let violation = format!("{run} {}: {}", failure.at, failure.why);
+    Ok((ShownFailure { stem, violation, note }, reports::proof::rows(&report)))
 }
 
 fn sizes(Shrunk { before, after }: Shrunk) -> String {

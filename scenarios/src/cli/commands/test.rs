@@ -75,7 +75,7 @@ pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
     let mut mishaps = Mishaps::default();
     let swept = plan.run(folder.as_deref(), &baseline, &mut mishaps)?;
     let located = locate_failures(&swept.explained(), folder.as_slice());
-    let mut notes = printing.report_to_ci(&located, &mut mishaps);
+    let mut notes = printing.report_to_ci(&located, &swept.rows, &mut mishaps);
     if is_on_github() {
         notes += &account.annotation();
     }
