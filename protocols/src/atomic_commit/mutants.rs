@@ -52,6 +52,10 @@ pub(super) const HASTY_TERMINATION: Mutant = Mutant("hasty-termination");
 pub(super) const ABORT_NOT_SENT: Mutant = Mutant("abort-not-sent");
 /// A participant that takes over does not pre-commit or pre-abort itself.
 pub(super) const TAKEOVER_WITHOUT_SELF: Mutant = Mutant("takeover-without-self");
+/// A backup sends no inquiries.
+pub(super) const IDLE_BACKUP: Mutant = Mutant("idle-backup");
+/// A coordinator sends no inquiries after a pre-commit has timed out.
+pub(super) const ENDLESS_PRE_COMMIT: Mutant = Mutant("endless-pre-commit");
 
 // The mutants of both protocols.
 const EARLY_YES: MutantInfo = bug(
@@ -138,6 +142,7 @@ pub(super) const ALL_2: &[MutantInfo] = &[
     ),
     ABSTENTION,
     LEAKED_LOCK,
+    bug(IDLE_BACKUP, "a backup sends no inquiries", &["decisions-spread", "non-blocking"]),
 ];
 
 /// The mutants of three-phase commit.
@@ -185,5 +190,10 @@ pub(super) const ALL_3: &[MutantInfo] = &[
         TAKEOVER_WITHOUT_SELF,
         "a participant that takes over does not pre-commit or pre-abort itself",
         &["termination", "non-blocking"],
+    ),
+    bug(
+        ENDLESS_PRE_COMMIT,
+        "a coordinator sends no inquiries after a pre-commit has timed out",
+        &["decisions-spread"],
     ),
 ];

@@ -104,7 +104,7 @@ impl Inquiry {
         } else if committing > 0 && committing + undecided >= to_commit {
             // Only a pre-committed participant proves that all have voted yes (Skeen 1982).
             Resolution::PreDecide(Decision::Commit)
-        } else if aborting + undecided >= to_abort && undecided > 0 {
+        } else if aborting + undecided >= to_abort {
             Resolution::PreDecide(Decision::Abort)
         } else {
             Resolution::Blocked

@@ -55,6 +55,8 @@ pub const ENDLESS_PAUSE: Mutant = Mutant("endless-pause");
 pub const LOADING_AFTER_RESTART: Mutant = Mutant("loading-after-restart");
 /// A server that has restarted answers no client.
 pub const SILENT_AFTER_RESTART: Mutant = Mutant("silent-after-restart");
+/// `SET` with `NX` replaces a key that exists.
+pub(super) const IGNORE_NX: Mutant = Mutant("ignore-nx");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
@@ -179,6 +181,7 @@ pub const ALL: &[MutantInfo] = &[
         "a server that has restarted answers no client",
         &["requests-answered", "operations-succeed"],
     ),
+    bug(IGNORE_NX, "SET with NX replaces a key that exists", &["replies-fit-commands"]),
 ];
 
 const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {

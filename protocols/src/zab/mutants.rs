@@ -59,6 +59,10 @@ pub(super) const FORGETS_SESSIONS: Mutant = Mutant("forgets-sessions");
 pub(super) const OMITS_SESSIONS: Mutant = Mutant("omits-sessions");
 /// A leader chooses its epoch without the accepted epochs of its learners.
 pub(super) const OWN_EPOCH_ONLY: Mutant = Mutant("own-epoch-only");
+/// A leader drops a `sync` that arrives while a proposal is open.
+pub(super) const DROPS_SYNCS: Mutant = Mutant("drops-syncs");
+/// A server that receives no vote repeats its own only once.
+pub(super) const REPEATS_VOTE_ONCE: Mutant = Mutant("repeats-vote-once");
 
 const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
     MutantInfo { mutant, about, class: MutantClass::Bug, violates }
@@ -196,6 +200,16 @@ pub(super) const ALL: &[MutantInfo] = &[
     bug(
         OWN_EPOCH_ONLY,
         "a leader chooses its epoch without the accepted epochs of its learners",
+        &["servers-rejoin", "leader-established", "requests-answered"],
+    ),
+    bug(
+        DROPS_SYNCS,
+        "a leader drops a `sync` that arrives while a proposal is open",
+        &["servers-answer", "operations-succeed"],
+    ),
+    bug(
+        REPEATS_VOTE_ONCE,
+        "a server that receives no vote repeats its own only once",
         &["servers-rejoin", "leader-established", "requests-answered"],
     ),
 ];

@@ -18,6 +18,8 @@ const FAULTS_MAX: usize = 10;
 /// The most reasons for one outage, and the share of it below which one is not told.
 const CAUSES_MAX: usize = 5;
 const SHARE_DIVISOR: u64 = 50;
+/// A shorter rest of an outage would be printed as no time.
+const VISIBLE: Duration = Duration::micros(500);
 /// A client that has waited less has received an error, or has lost its connection.
 pub(super) const PROMPT: Duration = Duration::millis(100);
 
@@ -89,7 +91,7 @@ fn causes(report: &Report, explained: &Explained) -> Vec<Cause> {
         clause: share.reason.clause.clone(),
         setting: share.reason.setting.clone(),
     });
-    let others = (rest > least).then(|| Cause {
+    let others = (rest >= VISIBLE.as_nanos()).then(|| Cause {
         length: words::length(rest),
         clause: "shorter waits".to_owned(),
         setting: None,

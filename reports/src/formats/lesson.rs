@@ -18,6 +18,8 @@ pub struct LessonText {
     pub is_title_the_result: bool,
     /// Counts, the digest and what was not exercised are left out, unless there is a finding.
     pub is_brief: bool,
+    /// It is a lesson of the course, which tells its outages only if they are its point.
+    pub is_of_course: bool,
 }
 
 /// The sentence of the scenario, or else the last caption that is not about a fault. `None` unless
@@ -60,7 +62,7 @@ mod tests {
     use crate::sample;
 
     fn brief(report: &Report) -> String {
-        let form = LessonText { has_result: true, is_title_the_result: false, is_brief: true };
+        let form = LessonText { has_result: true, is_brief: true, ..LessonText::default() };
         terminal_of_lesson(report, &Story::of(report), form, false)
     }
 

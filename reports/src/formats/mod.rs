@@ -24,7 +24,7 @@ pub use jepsen::jepsen;
 pub use lesson::LessonText;
 pub use outcome_json::{OutcomeJson, outcome_json};
 #[doc(hidden)]
-pub use reasons::{OutageReason, outage_reasons};
+pub use reasons::{NamedWait, OutageReason, forget_setting, named_waits, outage_reasons};
 pub use terminal::{terminal, terminal_of_lesson, terminal_with};
 pub use topology_dot::topology_dot;
 pub use trace_jsonl::{trace_jsonl, trace_lines};

@@ -2,8 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Caption, Duration, FaultView, Instant, NodeId, NodeList};
+use sim_engine::{
+    Caption, Duration, FaultView, Instant, Meaning, NodeId, NodeList, Outage, Trace, WaitKind,
+};
 
+use super::clients::PROMPT;
 use crate::report::Report;
 use crate::story::outages::{self, Explained, Kind, Share};
 use crate::story::{fault_words, words};
@@ -73,4 +76,55 @@ pub fn outage_reasons(report: &Report, after: Instant) -> BTreeMap<String, Vec<O
         .iter()
         .map(|all| (name(all), all.shares().into_iter().map(reason).collect()))
         .collect()
+}
+
+/// All the time of an outage in which it waits for one setting.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct NamedWait {
+    /// The outage.
+    pub outage: Outage,
+    /// The name of the setting and its value.
+    pub setting: String,
+    /// The time.
+    pub length: Duration,
+}
+
+/// The waits with a setting, in all outages that are long enough to be split.
+pub fn named_waits(report: &Report) -> Vec<NamedWait> {
+    let mut waits = Vec::new();
+    for Explained { outage, parts } in outages::of(report) {
+        let mut lengths: BTreeMap<String, u64> = BTreeMap::new();
+        for part in parts.into_iter().filter(|part| part.reason.kind == Kind::Wait) {
+            if let Some(setting) = part.reason.setting.filter(|_| outage.length() >= PROMPT) {
+                *lengths.entry(setting).or_default() += part.span.nanos();
+            }
+        }
+        waits.extend(lengths.into_iter().map(|(setting, nanos)| NamedWait {
+            outage: outage.clone(),
+            setting,
+            length: Duration::nanos(nanos),
+        }));
+    }
+    waits
+}
+
+/// Takes a setting, given with its value, from all waits of a trace.
+pub fn forget_setting(trace: &mut Trace, setting: &str) {
+    let named = setting.split_once(' ');
+    for position in 0..trace.events.len() {
+        let mut meanings = trace.meanings(&trace.events[position]).to_vec();
+        let mut has_changed = false;
+        for meaning in &mut meanings {
+            let Meaning::Waited(wait) = meaning else { continue };
+            let own = wait.setting.as_ref().map(|(name, value)| (*name, value.as_str()));
+            if own == named && wait.kind != WaitKind::Lack {
+                wait.setting = None;
+                has_changed = true;
+            }
+        }
+        if has_changed {
+            trace.declare(position, meanings);
+        }
+    }
 }

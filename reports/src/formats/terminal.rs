@@ -10,7 +10,7 @@ use crate::lang::{
 use crate::preset::Detail;
 use crate::proof::{Account, Tone};
 use crate::report::{Report, is_about};
-use crate::story::{Story, words};
+use crate::story::{Scene, Story, words};
 
 /// A longer message of a violation is complete only with `--detail full`.
 const WHY_MAX: usize = 320;
@@ -56,7 +56,7 @@ pub fn terminal_of_lesson(
     let account = Account::of_failure(report, report.detail);
     match &account {
         Some(account) => writer.rows(report, account),
-        None => writer.story(report, story, lesson::result(report, story, form)),
+        None => writer.story(report, story, form),
     }
     if form.is_brief && lesson::may_be_brief(report) {
         writer.brief_end(report);
@@ -128,16 +128,18 @@ impl Writer {
     }
 
     /// A run without decisive events is somebody's incident: its story begins with what the clients
-    /// saw, lacks no fault, and ends with the rules that blocked recovery. A lesson begins only
-    /// with the outages that have reasons.
-    fn story(&mut self, report: &Report, story: &Story, result: Option<&str>) {
+    /// saw, lacks no fault, and ends with the rules that blocked recovery. A lesson has its
+    /// outages after its story, and one of the course only if its figure draws them.
+    fn story(&mut self, report: &Report, story: &Story, form: LessonText) {
+        let result = lesson::result(report, story, form);
         let is_decisive = |meaning: &Meaning| matches!(meaning, Meaning::Decisive { .. });
         let mut meanings =
             report.trace.events.iter().flat_map(|event| report.trace.meanings(event));
         let is_incident = !meanings.any(is_decisive);
-        let mut seen = clients::seen(report);
-        seen.retain(|seen| is_incident || !seen.causes.is_empty());
-        self.clients(&seen);
+        let is_incident_of_user = is_incident && !form.is_of_course;
+        if is_incident_of_user {
+            self.clients(&clients::seen(report));
+        }
         let lines = incident::lines(report, story, is_incident);
         if !lines.is_empty() {
             self.line("");
@@ -162,6 +164,12 @@ impl Writer {
         if let Some(result) = result.filter(|_| !is_last_caption) {
             let heading = self.result_heading();
             self.wrapped(&heading, 16, result);
+        }
+        let is_point = || report.detail == Detail::Full || Scene::of(report).is_about_outages();
+        if !is_incident_of_user && (!form.is_of_course || is_point()) {
+            let mut seen = clients::seen(report);
+            seen.retain(|seen| is_incident || !seen.causes.is_empty());
+            self.clients(&seen);
         }
     }
 

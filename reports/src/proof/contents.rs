@@ -6,6 +6,8 @@ use crate::story::words;
 
 /// Types that only wrap a value, besides those whose names end with `Id`.
 const WRAPPERS: [&str; 7] = ["Some", "Term", "Index", "Epoch", "Key", "Slot", "Offset"];
+/// A longer number is a hash or a random id. A time in nanoseconds is shorter.
+const DIGITS_MAX: usize = 17;
 
 /// `term=6 last={index=2 term=2}` for `RequestVote { term: Term(6), last: Position { … } }`.
 /// `None` for a message without named fields, since its label has what it holds.
@@ -44,7 +46,10 @@ fn compact(mut rest: &str, nodes: &NodeList<()>) -> String {
             line.push('{');
             rest = fields;
         } else {
-            line.push_str(word);
+            // The first digits tell a hash from another one.
+            let is_hash = word.len() > DIGITS_MAX && word.bytes().all(|it| it.is_ascii_digit());
+            line.push_str(if is_hash { &word[..4] } else { word });
+            line.extend(is_hash.then_some('…'));
             rest = after;
         }
     }

@@ -234,6 +234,11 @@ impl<'t> Index<'t> {
         Some([before, after])
     }
 
+    /// True if the node of a step describes its memory. Users' async code does not.
+    pub(super) fn shows_state(&self, step: &TraceEvent) -> bool {
+        self.views_around(step).is_some_and(|[_, after]| *after != NodeView::default())
+    }
+
     /// The role of a node after a step; `None` while it is down.
     pub(super) fn standing_after(&self, node: NodeId, step: &'t TraceEvent) -> Option<Standing> {
         let end = self.effects(step).filter(|effect| effect.at == step.at).last().unwrap_or(step);

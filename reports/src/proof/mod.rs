@@ -33,6 +33,7 @@ use std::collections::BTreeSet;
 
 use sim_engine::{EventId, EventKind, Instant, InvariantKind, Meaning, NodeId, Trace, TraceEvent};
 
+use crate::lang::fragment;
 use crate::preset::{Detail, Preset};
 use crate::report::{Report, shows_at, violations};
 use crate::story::words;
@@ -148,6 +149,7 @@ fn mark_sides<'t>(index: &Index<'t>, claim: &Claim<'t>, rows: &mut [Row]) -> Vec
         let text = match side.form {
             Form::Predicate => Some(format!("{}: {}", index.name(side.node), side.value)),
             Form::Sentence => Some(side.value.clone()),
+            Form::Violation if claim.sides.len() > 1 => Some(fragment(rows[row].summary())),
             Form::Violation => None,
         };
         sides.push(SideRow { row, node: side.node, text });

@@ -95,6 +95,10 @@ impl<'t> Paths<'t> {
         for _ in 0..hops {
             let input = input_behind(index, step);
             self.add_step(input);
+            // The causes of a heartbeat are only further heartbeats.
+            if index.sent(input).is_some_and(is_routine) {
+                return;
+            }
             let Some(sent) = self.add_message(index, input) else { return };
             step = index.step_of(sent);
             // The requests of a client begin with its operation, whatever has triggered them.
@@ -200,8 +204,8 @@ fn writes<'t>(index: &Index<'t>, side: &Side<'t>) -> Vec<Write> {
     writes.split_off(writes.len().saturating_sub(WRITES_MAX))
 }
 
-/// The input that has led to a step. The end of a sync continues the step that has written. A timer
-/// continues a step that has read a message, as a task does that sleeps between request and reply.
+/// The input that has led to a step. The end of a sync continues the step that has written. In a
+/// node that shows no state, a timer continues a step that has read a message: its task has slept.
 fn input_behind<'t>(index: &Index<'t>, step: &'t TraceEvent) -> &'t TraceEvent {
     let mut nearest = step;
     let mut input = step;
@@ -226,7 +230,7 @@ fn began_wait<'t>(index: &Index<'t>, input: &TraceEvent) -> Option<&'t TraceEven
         EventKind::Synced { .. } => {
             own.find(|event| matches!(event.what, EventKind::Written { .. }))
         }
-        EventKind::TimerFired { timer, waited } => {
+        EventKind::TimerFired { timer, waited } if !index.shows_state(input) => {
             let mut recent = own.take_while(|event| input.at.since(event.at) <= waited);
             recent.find(|event| {
                 let is_set =

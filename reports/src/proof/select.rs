@@ -64,6 +64,7 @@ impl<'t> Selection<'t> {
         let mut selection = Self::new(index, paths, violated);
         let sides = claim.sides.iter().rev().map(|side| index.step_of(side.event));
         let others = selection.paths.steps.values().rev().copied();
+        let sides = sides.filter(|step| !is_heartbeat(index, step));
         let deciding: Vec<&TraceEvent> =
             sides.chain(others.filter(|step| weight(index, step).is_some())).collect();
         for step in deciding {
@@ -141,9 +142,10 @@ impl<'t> Selection<'t> {
         let role = before(last).find_map(|step| Some((step, new_role(index, step)?)));
         // A node that leads is never routine.
         let role = role.filter(|(step, leads)| step.id > start || (*leads && !is_start(step)));
-        let changes = [last, first].into_iter().filter_map(|step| {
+        let acts = self.stuck.is_empty() || self.stuck.contains(&node);
+        let changes = [last, first].into_iter().filter(|_| acts).filter_map(|step| {
             let mut recent = before(step).take_while(|step| step.id > start);
-            recent.find(|step| has_changed(index, step))
+            recent.find(|step| has_changed(index, step) && !is_routine_step(index, step))
         });
         role.map(|(step, _)| step).into_iter().chain(changes).collect()
     }
@@ -293,8 +295,12 @@ fn main_fact<'t>(index: &Index<'t>, step: &'t TraceEvent) -> Option<&'static str
     facts.max().map(|(_, name)| name)
 }
 
-/// True if a step changes nothing, and has only routine messages.
 fn is_heartbeat<'t>(index: &Index<'t>, step: &'t TraceEvent) -> bool {
+    is_routine_step(index, step) && !has_changed(index, step)
+}
+
+/// True if a step has only routine messages, and neither decides nor writes anything.
+fn is_routine_step<'t>(index: &Index<'t>, step: &'t TraceEvent) -> bool {
     let is_routine_input = match step.what {
         EventKind::Delivered { .. } => index.sent(step).is_some_and(is_routine),
         EventKind::TimerFired { .. } | EventKind::Synced { .. } => true,
@@ -305,5 +311,5 @@ fn is_heartbeat<'t>(index: &Index<'t>, step: &'t TraceEvent) -> bool {
         EventKind::TimerSet { .. } => true,
         _ => is_routine(effect),
     });
-    is_routine_input && is_quiet && !has_changed(index, step)
+    is_routine_input && is_quiet
 }

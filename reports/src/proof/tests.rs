@@ -99,8 +99,9 @@ fn the_step_in_which_a_node_got_its_state_has_a_row() {
     script.timer(ms(1), "n1", "tick", 1);
     script.view(ms(1), "n1", &[("x=1", 1, true)]);
     crash(&mut script, 2, "n2");
-    script.timer(ms(5), "n1", "compact", 4);
+    let compact = script.timer(ms(5), "n1", "compact", 4);
     script.view(ms(5), "n1", &[]);
+    script.fact(ms(5), "n1", "compacted", (10, "{node} compacts."), Some(compact));
     script.timer(ms(6), "n1", "idle", 1);
     let read = script.timer(ms(9), "n1", "read", 3);
     let wrong = script.fact(ms(9), "n1", "missed", (90, "{node} misses x."), Some(read));

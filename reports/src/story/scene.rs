@@ -250,6 +250,11 @@ impl<'a> Scene<'a> {
         self.outages.get_or_init(|| outages::explain(self, self.measured_outages.clone()))
     }
 
+    /// False for a lesson that omits waits, or that tells its few operations one by one.
+    pub(crate) fn is_about_outages(&self) -> bool {
+        !self.lesson.omits("waits") && (self.has_workload() || !self.has_captions())
+    }
+
     /// All events, without those of unknown nodes.
     pub(crate) fn events(&self) -> impl Iterator<Item = &'a TraceEvent> + use<'a> {
         let n = self.trace.node_list.len();

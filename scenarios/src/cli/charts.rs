@@ -17,6 +17,7 @@ use super::files::Files;
 use super::{folder, output};
 use crate::compare::{charts, sample};
 use crate::scenario::Randomized;
+use crate::scenario::Scenario;
 
 /// The folder of charts in the output.
 pub(super) const FOLDER: &str = "charts";
@@ -37,6 +38,7 @@ pub(super) fn of_run(
 
 /// The first report, those with an unmet expectation, and the numbers of all systems.
 pub(super) fn text(
+    scenario: &Scenario,
     charts: &[Declared],
     reports: &[Report],
     folder: Option<&Path>,
@@ -45,7 +47,7 @@ pub(super) fn text(
     let is_as_taught = is_lesson && reports.iter().all(Report::is_met);
     let result = charts.iter().find_map(Declared::result).filter(|_| is_as_taught);
     let of_report = |report: &Report| {
-        let mut ending = output::ending(is_as_taught);
+        let mut ending = output::ending(scenario, is_as_taught);
         ending.has_result &= result.is_none();
         output::lesson(report, &Story::of(report), ending)
     };

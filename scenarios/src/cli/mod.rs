@@ -32,6 +32,7 @@ mod picture;
 mod premise;
 mod program;
 mod progress;
+mod proved_waits;
 mod ranges;
 mod ranking;
 mod records;

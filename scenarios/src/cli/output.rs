@@ -11,6 +11,7 @@ use reports::{OutcomeJson, Report, Story, formats};
 use serde::Serialize;
 
 use super::picture::Picture;
+use crate::scenario::Scenario;
 
 /// The formats that every run writes.
 const KEPT: [&str; 3] = ["svg", "html", "outcome"];
@@ -52,9 +53,11 @@ pub(super) fn text(report: &Report) -> String {
 }
 
 /// The usual ending of a run that may be a lesson. Piped output keeps the counts, for scripts.
-pub(super) fn ending(is_lesson: bool) -> LessonText {
+pub(super) fn ending(scenario: &Scenario, is_lesson: bool) -> LessonText {
     let is_brief = is_lesson && std::io::stdout().is_terminal();
-    LessonText { has_result: is_lesson, is_title_the_result: false, is_brief }
+    // The argument of a user's file is its path.
+    let is_of_course = is_lesson && scenario.argument() == scenario.label();
+    LessonText { has_result: is_lesson, is_title_the_result: false, is_brief, is_of_course }
 }
 
 /// The report of a run with such an ending.

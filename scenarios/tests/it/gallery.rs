@@ -15,7 +15,7 @@ use crate::selection::systems;
 
 const FIGURES: [&str; 5] = [
     "split-brain",
-    "raft-figure8-indirect-commit --mutant commit-old-term",
+    "raft-vote-up-to-date --mutant no-log-check",
     "raft-prevote-rejoin",
     "quorum-new-old-inversion --preset poster",
     "zab-minority-proposal --preset poster",

@@ -34,7 +34,7 @@ pub(crate) fn check_result(drawn: &Drawn) {
     let meanings = report.trace.meanings(&report.trace.events[0]);
     let is_filled = meanings.iter().any(|it| matches!(it, Meaning::Concludes(_)));
     assert_eq!(is_filled, figure["result"].is_string(), "a placeholder of the result has no value");
-    let form = LessonText { has_result: true, is_title_the_result: false, is_brief: true };
+    let form = LessonText { has_result: true, is_brief: true, ..LessonText::default() };
     let text = terminal_of_lesson(report, &Story::of(report), form, false);
     assert!(text.contains("\n  result"), "{text}");
 }

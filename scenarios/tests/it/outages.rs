@@ -3,7 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 #![expect(clippy::float_arithmetic, reason = "lengths in JSON have fractions of milliseconds")]
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use serde_json::{Value, json};
@@ -148,6 +148,61 @@ fn a_scripted_outage_shrinks_if_the_setting_of_its_wait_is_halved() {
         }
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+fn has_scripted_outage(scenario: &scenarios::Scenario) -> bool {
+    let has_outage = |prepared: &scenarios::Prepared| {
+        let run = scenarios::run(prepared, scenario.seed(), sim_engine::Recording::Nothing);
+        run.outcome.measurements.unavailable >= sim_engine::Duration::millis(100)
+    };
+    scenario.value()["chaos"].is_null()
+        && crate::selection::systems(scenario).iter().any(has_outage)
+}
+
+/// The outages of a scenario of the catalog at its own seed, for each system.
+fn outages_of(words: &str) -> Option<Vec<Value>> {
+    let output = Folder::new("splits").run(&format!("{words} --no-files --format json"));
+    serde_json::from_slice(&output.stdout).ok()
+}
+
+#[test]
+fn each_outage_of_the_catalog_shrinks_with_each_setting_that_it_names() {
+    let mut wrong = Vec::new();
+    let mut proved = 0;
+    let millis = |value: &Value, field: &str| value[field].as_f64().unwrap();
+    for scenario in crate::selection::scenarios().iter().filter(|it| has_scripted_outage(it)) {
+        let label = scenario.label();
+        for run in outages_of(&label).unwrap() {
+            let long = run["outages"].as_array().into_iter().flatten();
+            for outage in long.filter(|outage| millis(outage, "length_ms") >= 100.0) {
+                let parts = outage["parts"].as_array().unwrap();
+                let sum: f64 = parts.iter().map(|part| millis(part, "length_ms")).sum();
+                assert!((sum - millis(outage, "length_ms")).abs() < 0.1, "{label}: {outage}");
+                let waits = parts.iter().filter(|part| part["kind"] == "wait");
+                let named: BTreeSet<&str> = waits.filter_map(|it| it["setting"].as_str()).collect();
+                for (setting, value) in named.iter().filter_map(|it| it.split_once(' ')) {
+                    let system = run["system"].as_str().unwrap();
+                    let words =
+                        format!("{label} --system {system} --set {}", halving(setting, value));
+                    // The system can refuse so small a value.
+                    let Some(after) = outages_of(&words) else { continue };
+                    let from = millis(outage, "from_ms");
+                    let to = from + millis(outage, "length_ms");
+                    let alike = after[0]["outages"].as_array().into_iter().flatten().filter(|it| {
+                        let end = millis(it, "from_ms") + millis(it, "length_ms");
+                        it["client"] == outage["client"] && millis(it, "from_ms") < to && from < end
+                    });
+                    if alike.map(|it| millis(it, "length_ms")).sum::<f64>() < to - from {
+                        proved += 1;
+                    } else {
+                        wrong.push(words);
+                    }
+                }
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+    assert!(proved >= 50 || crate::selection::only().is_some(), "only {proved} settings are named");
 }
 
 /// `PARTITURA_FIRST_SEED` and `PARTITURA_SEEDS` select other seeds.

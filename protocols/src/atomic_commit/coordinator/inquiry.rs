@@ -9,6 +9,7 @@ use super::{ActiveTxn, Coordinator, Phase};
 use crate::atomic_commit::config::{Phases, Variant};
 use crate::atomic_commit::facts::{Fact, Reason};
 use crate::atomic_commit::message::{Message, State};
+use crate::atomic_commit::mutants::{ENDLESS_PRE_COMMIT, IDLE_BACKUP};
 use crate::atomic_commit::resolution::{Resolution, pre_decided_state, quorums};
 use crate::atomic_commit::roles::Alarm;
 use crate::atomic_commit::state::{Decision, Plan, Txn};
@@ -17,6 +18,9 @@ use crate::atomic_commit::{Cx, Out};
 impl Coordinator {
     /// Starts inquiries about a transaction of another coordinator, for a participant in doubt.
     pub(super) fn inquire_for_participant(&mut self, cx: &Cx<'_>, plan: &Arc<Plan>, out: &mut Out) {
+        if cx.mutant(IDLE_BACKUP) {
+            return;
+        }
         self.active.insert(plan.txn, ActiveTxn::new(Arc::clone(plan), Phase::Inquiring));
         self.inquire(cx, plan.txn, out);
     }
@@ -157,6 +161,7 @@ impl Coordinator {
             // They are down, and get the decision when they restart.
             Variant::Skeen => self.decide(cx, txn, (Decision::Commit, why), out),
             Variant::Popular => self.decide(cx, txn, (Decision::Abort, why), out),
+            Variant::Quorum if cx.mutant(ENDLESS_PRE_COMMIT) => {}
             // The silent participants may be behind a partition, and form an abort quorum there.
             Variant::Quorum => self.inquire(cx, txn, out),
         }

@@ -67,7 +67,7 @@ impl Coordinator {
         out: &mut Out,
     ) {
         let Some(active) = self.active.get_mut(txn) else { return };
-        if active.phase != Phase::HandedOver || active.plan.last_agent != Some(agent) {
+        if active.phase != Phase::HandedOver {
             return;
         }
         let index = active.plan.participants().position(|id| id == agent);

@@ -8,6 +8,7 @@ mod history;
 mod limits;
 mod progress;
 mod rejoin;
+mod spreading;
 mod suspicions;
 mod votes;
 
@@ -22,6 +23,7 @@ use sim_engine::{Effect, End, EventId, Invariant, InvariantInfo, Look, NodeId};
 
 use self::limits::WithLimits;
 use self::rejoin::NodesRejoin;
+use self::spreading::DecisionsSpread;
 use super::{CommitNode, Server};
 use crate::atomic_commit::config::Phases;
 use crate::atomic_commit::facts::Fact;
@@ -83,6 +85,12 @@ const NODES_REJOIN: InvariantInfo = liveness(
     "all nodes take part after recovery",
     "after faults end, each coordinator begins new transactions and each participant votes on them",
 );
+const DECISIONS_SPREAD: InvariantInfo = liveness(
+    "decisions-spread",
+    "decisions spread after recovery",
+    "after faults end, a decision of a participant reaches the coordinator and each participant \
+     that can ask for it",
+);
 
 /// The invariants of two-phase commit.
 pub(super) const INFO_2: &[InvariantInfo] = &[
@@ -98,6 +106,7 @@ pub(super) const INFO_2: &[InvariantInfo] = &[
     NODES_REJOIN,
     REQUESTS_ANSWERED,
     OPERATIONS_SUCCEED,
+    DECISIONS_SPREAD,
     NO_UNILATERAL_DECISION,
 ];
 
@@ -122,6 +131,7 @@ pub(super) fn of(phases: Phases) -> Vec<Box<dyn Invariant<CommitNode>>> {
         copyable(NodesRejoin::default()),
         copyable(RequestsAnswered::default()),
         copyable(OperationsSucceed::default()),
+        copyable(DecisionsSpread::default()),
     ];
     if phases == Phases::Two {
         all.push(copyable(NoUnilateralDecision::default()));

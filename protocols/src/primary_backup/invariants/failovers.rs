@@ -181,7 +181,9 @@ impl Failovers {
         let mut fewest_reports = None;
         for (epoch, primary) in self.mandates.primaries.range(served.epoch + 1..) {
             let reports = self.reports.get(epoch)?;
-            if reports.get(primary) != reports.values().max() {
+            // With `full-sync`, the manager passes over a longer log outside the in-sync set.
+            let takes_longest = config.acknowledgment != Acknowledgment::FullSync;
+            if takes_longest && reports.get(primary) != reports.values().max() {
                 return None;
             }
             fewest_reports = Some(reports.len().min(fewest_reports.unwrap_or(usize::MAX)));

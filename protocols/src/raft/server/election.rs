@@ -122,7 +122,7 @@ impl Server {
     /// Completes the election of a single-voter cluster.
     pub(super) fn on_own_vote_synced(&mut self, cx: &mut Cx<'_>, ticket: Ticket, out: &mut Out) {
         let Role::Candidate(votes) = &self.role else { return };
-        if votes.own == Some(ticket) && self.is_alone() {
+        if votes.own == Some(ticket) {
             self.become_leader(cx, out);
         }
     }

@@ -50,6 +50,9 @@ pub(super) const IGNORE_NEW_ADDRESSES: Mutant = Mutant("ignore-new-addresses");
 pub(super) const ENDLESS_PAUSE: Mutant = Mutant("endless-pause");
 pub(super) const NO_SECOND_ELECTION: Mutant = Mutant("no-second-election");
 pub(super) const NO_CATCH_UP: Mutant = Mutant("no-catch-up");
+pub(super) const COLLIDE_WITH_REPLICA: Mutant = Mutant("collide-with-replica");
+pub(super) const DEMOTE_EMPTY_MASTER: Mutant = Mutant("demote-empty-master");
+pub(super) const UNVERIFIED_KEYS: Mutant = Mutant("unverified-keys");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
@@ -227,5 +230,20 @@ pub const ALL: &[MutantInfo] = &[
         NO_CATCH_UP,
         "a manual failover does not wait until the replica has the writes of its master",
         &["acknowledged-writes-survive"],
+    ),
+    bug(
+        COLLIDE_WITH_REPLICA,
+        "the epoch in the packet of a replica counts as a collision",
+        &["changes-have-causes"],
+    ),
+    bug(
+        DEMOTE_EMPTY_MASTER,
+        "a master without slots follows any new claim",
+        &["changes-have-causes"],
+    ),
+    bug(
+        UNVERIFIED_KEYS,
+        "a restarted master does not compare its keys with its slots",
+        &["keys-at-owner"],
     ),
 ];

@@ -14,6 +14,7 @@ mod losses;
 mod moves;
 mod offsets;
 mod prefix;
+mod replies;
 mod self_reported;
 pub(super) mod service;
 mod synchronization;
@@ -92,8 +93,9 @@ pub const INFO: &[InvariantInfo] = &[
 
 /// The same and those of clients, for a system in which only commands change roles.
 pub(super) const WITH_CLIENTS: &[InvariantInfo] = &{
-    let mut all = [OPERATIONS_SUCCEED; INFO.len() + 2];
+    let mut all = [OPERATIONS_SUCCEED; INFO.len() + 3];
     all[INFO.len()] = REQUESTS_ANSWERED;
+    all[INFO.len() + 2] = replies::REPLIES_FIT_COMMANDS;
     all.split_at_mut(INFO.len()).0.copy_from_slice(INFO);
     all
 };
@@ -119,6 +121,7 @@ pub(super) fn with_clients() -> Vec<Box<dyn Invariant<RedisNode>>> {
     let mut all = all();
     all.push(Box::new(RequestsAnswered::<RedisNode>::default()));
     all.push(Box::new(OperationsSucceed::<RedisNode>::default()));
+    all.push(Box::new(replies::RepliesFitCommands::default()));
     all
 }
 

@@ -44,11 +44,13 @@ impl Protocol for RedisSentinel {
     const SPELLINGS: sim_engine::Spellings = crate::redis::spellings::REDIS;
     const KEEPS_ADDRESSES: bool = true;
     /// Any replica can take over, so all must have a write on disk. A leader does not vote until
-    /// its failover has ended, so none can overlap with it if all Sentinels must vote.
+    /// its failover has ended, so none can overlap with it if all Sentinels must vote. They must
+    /// know all replicas before the first failover.
     const STRICT: &'static [Strict] = &[Strict::under(STRICT_FAULTS).calm().with_fields(&[
         ("config.appendonly", "true"),
         ("config.appendfsync", "always"),
         ("config.sentinel.quorum", "{sentinels}"),
+        ("role.sentinel.discovers", "false"),
         ("role.client.wait", r#"{"replicas": {replicas}, "timeout": "500ms"}"#),
     ])];
 

@@ -8,7 +8,7 @@ use super::Server;
 use super::admission::Access;
 use super::failover::FAILING_OVER;
 use crate::redis::facts::Fact;
-use crate::redis::mutants::WAIT_FOR_EARLIER_OFFSET;
+use crate::redis::mutants::{IGNORE_NX, WAIT_FOR_EARLIER_OFFSET};
 use crate::redis::obstacles::Obstacle;
 use crate::redis::roles::Port;
 use crate::redis::state::{Command, Entry, Hello, Item, Position, Refusal, Reply, Value};
@@ -95,7 +95,7 @@ impl Server {
             Command::FlushDb => self.flush(cx, Entry::FlushDb, out),
             Command::FlushAll => self.flush(cx, Entry::FlushAll, out),
             Command::Set { key, value, if_absent, expires } => {
-                if *if_absent && self.read(cx, *key, out).is_some() {
+                if *if_absent && self.read(cx, *key, out).is_some() && !cx.mutant(IGNORE_NX) {
                     return Reply::Nil;
                 }
                 let expires_at = expires.map(|after| deadline(cx, after));

@@ -86,7 +86,7 @@ impl Server {
             && changes > 0;
         let is_due = is_periodic || config.save_rules.are_met(now.since(saved_at), changes);
         let may_try = !has_failed || now.since(tried_at) > RETRY_DELAY;
-        if is_due && may_try && self.save.is_none() && !self.is_loading() {
+        if is_due && may_try && self.save.is_none() {
             self.fork(cx, true, out);
         }
     }

@@ -9,8 +9,9 @@ use super::timing::{client_pauses, establishment};
 use crate::kit::too_slow;
 use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
+use crate::zab::facts::Fact;
 use crate::zab::roles::Ensemble;
-use crate::zab::server::{PATIENCE, Server};
+use crate::zab::server::{PATIENCE, PATIENCE_MAX, Server};
 
 /// The time until the second repetition of a vote, as a multiple of the current interval. The
 /// second interval is twice as long, and a vote that arrives begins each of them again.
@@ -35,12 +36,19 @@ struct Election {
     patience: Duration,
     /// When the server repeated its vote.
     repetitions: Vec<Instant>,
+    /// When its current interval began: with a repetition, or with a vote that arrived.
+    waits_since: Instant,
+    /// It has let that interval pass twice without a repetition, so the backoff is not the cause.
+    is_overdue: bool,
 }
 
 impl Election {
     /// When the server has repeated its vote twice after this time. The first vote can be lost on
     /// a link that is half open since its peer has lost power.
     fn answered_after(&self, since: Instant) -> Instant {
+        if self.is_overdue {
+            return since;
+        }
         let second = self.repetitions.iter().filter(|at| **at > since).nth(1);
         let longest_interval = since.since(self.began) + PATIENCE;
         let due = since + longest_interval.times(TWO_REPETITIONS);
@@ -63,13 +71,26 @@ impl Backoff {
             ended: Instant::NEVER,
             patience,
             repetitions: Vec::new(),
+            waits_since: look.at,
+            is_overdue: false,
         });
         if std::mem::replace(&mut election.patience, patience) < patience {
             election.repetitions.push(look.at);
+            election.waits_since = look.at;
+        }
+        if look.facts().any(|(_, fact)| matches!(fact, Fact::NotificationReceived { .. })) {
+            election.waits_since = look.at;
         }
     }
 
     pub(super) fn note_recovery(&mut self, recovery: &Recovery<'_, ZabNode>) {
+        for (server, election) in self.open.iter_mut() {
+            let wait = recovery.at.since(election.waits_since.max(recovery.window.since));
+            let limit = election.patience.times(2) + recovery.config().finalize_wait;
+            // Repetitions at the longest interval are not recorded.
+            let is_known = election.patience < PATIENCE_MAX && recovery.is_well(*server);
+            election.is_overdue = is_known && wait > limit;
+        }
         if recovery.phase != Phase::Begins {
             return;
         }

@@ -15,8 +15,9 @@ use crate::zab::config::ZabConfig;
 use crate::zab::message::Message;
 use crate::zab::state::Zxid;
 
-const DIRTY_SNAPSHOT: &str = "a learner stores the snapshot of a leader without a quorum, and \
-                              TRUNC cannot cut into a snapshot (ZOOKEEPER-1549)";
+pub(super) const DIRTY_SNAPSHOT: &str = "a learner stores the snapshot of a leader without a \
+                                         quorum, and TRUNC cannot cut into a snapshot \
+                                         (ZOOKEEPER-1549)";
 
 /// An invariant that compares histories, and that known limit.
 #[derive(Debug, Default)]

@@ -2,6 +2,7 @@
 //! the three forms of primary order; equal states at each index imply total order and agreement.
 
 mod abandoned;
+mod answers;
 mod backoff;
 mod consistency;
 mod dirty;
@@ -27,6 +28,7 @@ pub use sessions::{EphemeralLifetime, SessionOrder, WatchOrder};
 pub(super) use timing::recovery_time;
 
 use abandoned::SessionsEnd;
+use answers::ServersAnswer;
 use dirty::WithDirtySnapshots;
 use expiry::SessionLifetime;
 use liveness::ServersRejoin;
@@ -64,6 +66,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     ServersRejoin::INFO,
     OPERATIONS_SUCCEED,
     SessionsEnd::INFO,
+    ServersAnswer::INFO,
 ];
 
 /// Creates all invariants for a run.
@@ -87,5 +90,6 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<ZabNode>>> {
         Box::<ServersRejoin>::default(),
         Box::<AfterBackoff<OperationsSucceed<_>>>::default(),
         Box::<SessionsEnd>::default(),
+        Box::<ServersAnswer>::default(),
     ]
 }

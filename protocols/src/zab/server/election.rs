@@ -7,14 +7,14 @@ use crate::kit::lack_of_voters;
 use crate::vec_map::VecMap;
 use crate::zab::facts::Fact;
 use crate::zab::message::{Notification, PeerState, Vote};
-use crate::zab::mutants::{JOIN_WITHOUT_LEADER, VOTE_WITHOUT_ZXID};
+use crate::zab::mutants::{JOIN_WITHOUT_LEADER, REPEATS_VOTE_ONCE, VOTE_WITHOUT_ZXID};
 use crate::zab::obstacles;
 use crate::zab::roles::Alarm;
 use crate::zab::state::Zxid;
 
 /// The time after which a vote is repeated for the first time. It doubles each time.
 pub(in crate::zab) const PATIENCE: Duration = Duration::millis(200);
-const PATIENCE_MAX: Duration = Duration::secs(60);
+pub(in crate::zab) const PATIENCE_MAX: Duration = Duration::secs(60);
 
 /// The state of an election. The vote is kept afterwards, for servers that still look for a leader.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -111,6 +111,9 @@ impl Server {
         self.election.patience = self.election.patience.times(2).min(PATIENCE_MAX);
         self.peers.redial(out);
         self.broadcast_vote(cx, out);
+        if cx.mutant(REPEATS_VOTE_ONCE) {
+            return;
+        }
         self.wait_for_votes(out);
     }
 

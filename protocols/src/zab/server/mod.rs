@@ -18,7 +18,7 @@ mod watches;
 
 pub use clients::{Clients, Connection};
 pub use election::Election;
-pub(in crate::zab) use election::PATIENCE;
+pub(in crate::zab) use election::{PATIENCE, PATIENCE_MAX};
 pub use leader::{Handler, HandlerStage, Leader};
 pub use learner::Learner;
 pub use peers::Peers;

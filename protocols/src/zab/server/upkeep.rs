@@ -6,7 +6,7 @@ use super::{Cx, Handler, HandlerStage, Out, Role, Server};
 use crate::kit::wait_to_retry;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
-use crate::zab::mutants::{KEEPS_SILENT_LEARNERS, NO_QUORUM_CHECK};
+use crate::zab::mutants::{DROPS_SYNCS, KEEPS_SILENT_LEARNERS, NO_QUORUM_CHECK};
 use crate::zab::obstacles;
 use crate::zab::roles::{Alarm, Port};
 use crate::zab::state::Call;
@@ -88,7 +88,7 @@ impl Server {
 
     /// No quorum is synchronized in time.
     pub(super) fn on_init_timeout(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        if self.leader().is_some() && !self.is_serving() {
+        if self.leader().is_some() {
             out.explain(|| obstacles::slow_synchronization(cx.config()));
             self.stop_leading(cx, "no quorum was synchronized in time", out);
         }
@@ -151,6 +151,8 @@ impl Server {
                 let is_open = leader.sessions.move_to(cx, session, from);
                 leader.send(from, Message::Revalidated { session, is_open }, out);
             }
+            Message::SyncRequest { .. }
+                if cx.mutant(DROPS_SYNCS) && self.committed < self.durable.log.last_index() => {}
             Message::SyncRequest { client } => self.on_sync_request(from, client, out),
             // Others are not sent to leaders.
             _ => {}

@@ -29,7 +29,7 @@ struct Stretch<'s> {
 
 /// The longest outages in the figure. A lesson draws its operations one by one, unless it has many.
 fn shown<'s>(scene: &'s Scene<'_>, chosen: &Chosen) -> Vec<&'s Explained> {
-    if scene.lesson.omits("waits") || scene.has_captions() && !scene.has_workload() {
+    if !scene.is_about_outages() {
         return Vec::new();
     }
     // A violation among many faults needs all the room.

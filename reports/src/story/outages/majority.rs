@@ -13,9 +13,7 @@ use crate::story::Window;
 /// lacked meanwhile.
 pub(super) fn split(walk: &Walk<'_, '_>, part: Part) -> Vec<Part> {
     let Some(lack) = lack_during(walk, &part) else { return vec![part] };
-    let earlier = Part { span: Window { to: lack.span.from, ..part.span }, ..part.clone() };
-    let later = Part { span: Window { from: lack.span.to, ..part.span }, ..part };
-    [earlier, lack, later].into_iter().filter(|part| part.span.nanos() > 0).collect()
+    part.around(lack)
 }
 
 fn lack_during(walk: &Walk<'_, '_>, part: &Part) -> Option<Part> {

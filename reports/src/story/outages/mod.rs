@@ -1,10 +1,22 @@
 //! Splits each outage into its waits and faults. `docs/reference/outages.md` has the method.
+//!
+//! - A **part** is an interval of an outage with one **reason**. The parts cover the outage.
+//! - The **walk** goes backward from the reply that ends the outage, from each event to its cause,
+//!   and **claims** the time that it passes for a reason. A **hop** is a message on that way.
+//! - A **change** is an event after which an attempt can succeed, such as a new leader. There the
+//!   walk leaves the causes of the attempt, and begins a new **leg**.
+//! - A **hindrance** is a fault, or the time in which a node is down.
+//! - An **obstacle** is what a protocol declares when it cannot go on: a **lack** of voters or
+//!   replicas, or a **rule** that refuses. The time in which one lasts is a **standstill**.
 
+mod endless;
 mod faults;
 mod landmarks;
 mod majority;
 mod reason;
 mod standstill;
+#[cfg(test)]
+mod tests;
 mod walk;
 
 pub(crate) use landmarks::is_open_lack;
@@ -23,6 +35,15 @@ use crate::sort::Sort;
 pub(crate) struct Part {
     pub(crate) span: Window,
     pub(crate) reason: Reason,
+}
+
+impl Part {
+    /// Replaces a period of this part by another one.
+    fn around(self, inner: Self) -> Vec<Self> {
+        let earlier = Self { span: Window { to: inner.span.from, ..self.span }, ..self.clone() };
+        let later = Self { span: Window { from: inner.span.to, ..self.span }, ..self };
+        [earlier, inner, later].into_iter().filter(|part| part.span.nanos() > 0).collect()
+    }
 }
 
 /// All the time of an outage with one reason.

@@ -13,6 +13,8 @@ use crate::story::{Fate, Op, Scene, Window};
 /// The changes of a server after an attempt among which the end of its wait is looked for.
 const RULES_MAX: usize = 8;
 
+const STILL_WAITS: &str = "the client still waits for an attempt that a fault has stopped";
+
 /// An outage without a served operation: the waits up to the step that has found the obstacle
 /// first, and then that obstacle.
 ///
@@ -28,12 +30,9 @@ pub(super) fn explain_end(walk: &mut Walk<'_, '_>) {
     let span = walk.rest();
     let found = obstacle(walk.scene, span, span);
     let Some((reason, first)) = found.or_else(|| obstacle_before(walk, span)) else {
-        if let Some(fault) = fault(walk, span) {
-            let reason = all_down(walk.scene, fault).unwrap_or_else(|| fault.reason.clone());
-            walk.claim(fault.from, reason);
-        }
-        return walk.follow(None);
+        return explain_by_fault(walk, span);
     };
+    let reason = with_setting_of_rule(walk.scene, reason, Window { from: first.at, ..span });
     let standstill = Window { from: first.at, ..span };
     if let Some(rule) = rule_between_lacks(walk.scene, standstill) {
         for lack in lacks_in(walk.scene, standstill).into_iter().rev() {
@@ -54,6 +53,54 @@ pub(super) fn explain_end(walk: &mut Walk<'_, '_>) {
     walk.follow(Some(begin));
 }
 
+/// No node declares an obstacle, so the fault that has stopped the client's last attempt is the
+/// reason. That holds only while it lasts, and until another server has taken over.
+fn explain_by_fault(walk: &mut Walk<'_, '_>, span: Window) {
+    let Some(fault) = fault(walk, span) else { return walk.follow(None) };
+    let mut changes = walk.landmarks.changes.iter();
+    let successor = changes.find(|change| {
+        let since = Window { from: change.event.at, ..span };
+        let is_during =
+            span.from.max(fault.from) < since.from && since.from < fault.to.min(span.to);
+        let hop = Hop { from: walk.client, to: change.node };
+        let is_reachable = !fault.stops(hop) && !fault.stops(hop.back());
+        let is_asked = || attempts(walk, since).any(|(_, to)| to == change.node);
+        change.is_new_leader && is_during && is_reachable && !is_asked()
+    });
+    if let Some(change) = successor {
+        walk.claim(change.event.at, Reason::new(Kind::Wait, STILL_WAITS));
+        return walk.follow(Some(change.event));
+    }
+    walk.claim(fault.to, Reason::open());
+    let reason = all_down(walk.scene, fault).unwrap_or_else(|| fault.reason.clone());
+    walk.claim(fault.from, reason);
+    walk.follow(None);
+}
+
+/// A lack names the setting of a rule that refuses only at the nodes that are missing, such as a
+/// replica that must not take over.
+fn with_setting_of_rule(scene: &Scene<'_>, lack: Reason, span: Window) -> Reason {
+    if lack.setting.is_some() {
+        return lack;
+    }
+    let named = lack.nodes(&scene.trace.node_list);
+    let mut at_named: Vec<&str> = Vec::new();
+    let mut elsewhere: Vec<&str> = Vec::new();
+    for event in scene.events_between(span.from, span.to) {
+        for obstacle in obstacles_of(scene, event) {
+            let Obstacle::Rule { setting, .. } = obstacle else { continue };
+            let is_named = event.node.is_some_and(|node| named.contains(&node));
+            if is_named && event.node != lack.subject() {
+                at_named.push(setting);
+            } else {
+                elsewhere.push(setting);
+            }
+        }
+    }
+    let own = at_named.into_iter().rfind(|it| !it.is_empty() && !elsewhere.contains(it));
+    Reason { setting: own.map(str::to_owned), ..lack }
+}
+
 /// Gives the time since a step to a reason. If another node has lacked the same first, the time
 /// until the last one reports it has the words of the first. Returns the earliest reason.
 fn claim_since<'a>(walk: &mut Walk<'_, 'a>, last: Reason, first: &'a TraceEvent) -> Reason {
@@ -62,7 +109,7 @@ fn claim_since<'a>(walk: &mut Walk<'_, 'a>, last: Reason, first: &'a TraceEvent)
         obstacles_of(scene, event).filter(|found| found.is_lack()).map(|lack| lack.reason(scene))
     };
     let mut later = scene.events_between(first.at, walk.rest().to);
-    let reported = later.find(|event| lacks(*event).any(|lack| lack == last));
+    let reported = later.find(|event| lacks(*event).any(|lack| lack.clause == last.clause));
     let earliest = match (reported, lacks(first).next()) {
         (Some(reported), Some(lack)) if reported.node != first.node => {
             walk.claim(reported.at, last);
@@ -129,9 +176,8 @@ impl Found {
     pub(super) fn parts(self, span: Window) -> Vec<Part> {
         let until = self.until.clamp(span.from, span.to);
         let own = Part { span: Window { to: until, ..span }, reason: self.reason };
-        let clause = "the client still waits for an attempt that a fault has stopped";
-        let rest =
-            Part { span: Window { from: until, ..span }, reason: Reason::new(Kind::Wait, clause) };
+        let reason = Reason::new(Kind::Wait, STILL_WAITS);
+        let rest = Part { span: Window { from: until, ..span }, reason };
         [own, rest].into_iter().filter(|part| part.span.nanos() > 0).collect()
     }
 }

@@ -121,7 +121,9 @@ fn write_exhibit(scenario: &Scenario, group: &str, gallery: &Path) -> Result<Exh
     let mut reports = Vec::new();
     for system in scenario.systems() {
         let prepared = prepare(scenario, system, None)?;
-        reports.push(report(&prepared, scenario.seed(), command.clone()));
+        let mut run = report(&prepared, scenario.seed(), command.clone());
+        crate::cli::proved_waits::keep(scenario, &prepared, &mut run);
+        reports.push(run);
         systems.push(Randomized { scenario: scenario.clone(), prepared, changes: Vec::new() });
     }
     let charted = Charted::of(scenario, &reports)?;

@@ -18,7 +18,7 @@ use crate::cli::commands::runs::Runs;
 use crate::cli::exports::{Kind, draft_exports, exports};
 use crate::cli::{
     captions, command, comparison, engine, folder, input, limit, output, panic, premise, progress,
-    unjudged,
+    proved_waits, unjudged,
 };
 #[cfg(unix)]
 use crate::external::results as program_results;
@@ -182,7 +182,7 @@ pub(super) fn text(
     }
     let is_variant = scenario.variant.is_some();
     let text = |(index, report)| {
-        let mut ending = output::ending(is_lesson);
+        let mut ending = output::ending(scenario, is_lesson);
         // A title is about all systems, and a comparison has a result of its own.
         ending.is_title_the_result = is_variant && index + 1 == reports.len() && table.is_none();
         match stories.get(index) {
@@ -249,7 +249,8 @@ pub(super) fn report(
     arguments: &RunArguments,
 ) -> Report {
     let record = if needs_all_events(scenario, arguments) { recorded } else { abridged };
-    let report = report_with(record, prepared, seed, command_of(scenario, seed, arguments));
+    let mut report = report_with(record, prepared, seed, command_of(scenario, seed, arguments));
+    proved_waits::keep(scenario, prepared, &mut report);
     let report = drawn_as(report, arguments.preset, arguments.detail);
     Report { changes: arguments.sets.clone(), ..report }
 }

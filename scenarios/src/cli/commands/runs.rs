@@ -133,9 +133,13 @@ impl<'a> Runs<'a> {
                 folder,
                 self.is_lesson,
             )),
-            Printed::Text => {
-                localize(&charts::text(&self.declared, &self.reports, folder, self.is_lesson))
-            }
+            Printed::Text => localize(&charts::text(
+                self.scenario,
+                &self.declared,
+                &self.reports,
+                folder,
+                self.is_lesson,
+            )),
         }
     }
 }

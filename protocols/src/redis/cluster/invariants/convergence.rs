@@ -8,6 +8,7 @@ use sim_engine::{
 };
 
 use super::clocks::{Clocks, LATE_PINGS};
+use super::deletions::Deletions;
 use super::evidence::{NodeSet, packet};
 use super::recovery::{Times, instability, suspension, views};
 use super::settling::{BORROWED_EPOCH, BorrowedEpochs, Condition};
@@ -52,6 +53,7 @@ const UNANNOUNCED: &str = "a node keeps a slot with its former owner until the n
 pub(super) struct ViewsConverge {
     /// The claims of each master, with the nodes at which each was its last since their start.
     claims: Vec<Vec<(Slots, NodeSet)>>,
+    deletions: Deletions,
 }
 
 impl ViewsConverge {
@@ -111,7 +113,12 @@ impl Condition for ViewsConverge {
         }
     }
 
+    fn commanded(&mut self, node: NodeId, command: &Admin) {
+        self.deletions.commanded(node, command);
+    }
+
     fn look(&mut self, look: &Step<'_>) {
+        self.deletions.look(look);
         // A node can crash before it has saved a claim.
         if look.moment == Moment::Crash {
             for (_, receivers) in self.claims.iter_mut().flatten() {
@@ -155,16 +162,19 @@ impl Condition for ViewsConverge {
                 let agreed = parts().filter(|(_, owner)| *owner == Some(*id));
                 if conf.slot_count(*id) > agreed.map(|(part, _)| part.len()).sum() {
                     let surplus = conf.map.slots(*id).without(&slots);
-                    let is_imported =
-                        surplus.ranges().flatten().all(|slot| conf.is_importing(slot));
+                    let is_judged = |slot: &u16| !self.deletions.contains(*slot, recovery);
+                    let kept: Vec<u16> = surplus.ranges().flatten().filter(is_judged).collect();
+                    let is_imported = kept.iter().all(|slot| conf.is_importing(*slot));
                     let is_missed = |slot: u16| {
                         let owner = node.conf().map.owner(slot);
                         owner.is_some_and(|owner| self.has_missed(*other, owner, slot, recovery))
                     };
-                    let mut kept = surplus.ranges().flatten();
-                    let is_explained = kept.all(|slot| conf.is_importing(slot) || is_missed(slot));
+                    let is_explained =
+                        kept.iter().all(|it| conf.is_importing(*it) || is_missed(*it));
                     let limit = if is_imported { IMPORTING } else { UNANNOUNCED };
-                    findings.extend([wrong("slots").exempt_if(is_explained, limit)]);
+                    findings.extend(
+                        kept.first().map(|_| wrong("slots").exempt_if(is_explained, limit)),
+                    );
                 }
                 for (mut part, owner) in parts().filter(|(_, owner)| *owner != Some(*id)) {
                     let epoch = node.conf().config_epoch(*id);

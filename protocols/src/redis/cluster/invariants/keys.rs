@@ -3,20 +3,23 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{
-    Delivery, End, EventId, Invariant, InvariantInfo, Key, Moment, NodeId, Reads, Violation,
+    Delivery, End, EventId, Instant, Invariant, InvariantInfo, Key, Moment, NodeId, Reads,
+    Violation,
 };
 
 use super::evidence::files;
 use super::resharding::OLD_SNAPSHOT;
+use super::strangers::subcommand;
 use super::{Findings, Step, member};
 use crate::kit::safety;
+use crate::redis::admin::Admin;
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::node::Member;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::slot;
 use crate::redis::message::Message;
-use crate::redis::state::Keyspace;
-use crate::redis::state::cluster::{Migration, NodesConf, Slots, slot_of};
+use crate::redis::state::cluster::{ClusterCommand, Migration, NodesConf, Slots, slot_of};
+use crate::redis::state::{Command, Keyspace};
 use crate::redis::{RedisConfig, RedisNode};
 use crate::vec_map::VecMap;
 
@@ -61,9 +64,18 @@ struct Holder {
     dropped: Vec<Slots>,
     /// The keys that it can have although they belong elsewhere, with the limit of Redis behind it.
     strays: VecMap<Key, &'static str>,
+    /// Whether it has been a master since its start, which takes or imports the slots of all keys,
+    /// and no command can have ended that.
+    covers_snapshot: bool,
 }
 
 impl Holder {
+    fn note_command(&mut self, command: &ClusterCommand) {
+        use ClusterCommand::{AddSlots, DelSlots, Reset, SetSlot, Stable};
+        self.covers_snapshot &=
+            !matches!(command, AddSlots(_) | DelSlots(_) | Reset(_) | SetSlot(..) | Stable(_));
+    }
+
     /// Returns `true` if it has migrated the key, or has deleted the keys of its slot.
     fn has_removed(&self, key: Key) -> bool {
         self.sent.contains(&key) || self.dropped.iter().any(|slots| slots.contains(slot_of(key)))
@@ -105,6 +117,7 @@ impl KeysAtOwner {
         let returned: Vec<Key> = loaded.filter(was_removed).collect();
         let holder = slot(&mut self.nodes, look.node);
         holder.source = None;
+        holder.covers_snapshot = member(look.memory(look.node)).is_some_and(Member::is_master);
         holder.forget_absent_strays(look);
         for key in returned {
             holder.strays.entry(key).or_insert(OLD_SNAPSHOT);
@@ -188,7 +201,16 @@ impl Invariant<RedisNode> for KeysAtOwner {
         true
     }
 
+    fn commanded(&mut self, _: Instant, node: NodeId, admin: &Admin) {
+        if let Some(command) = subcommand(admin) {
+            slot(&mut self.nodes, node).note_command(command);
+        }
+    }
+
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        if let Message::Command { command: Command::Cluster(command), .. } = delivery.message {
+            slot(&mut self.nodes, delivery.to).note_command(command);
+        }
         if let Message::Command { command, .. } = delivery.message
             && let Some(key) = command.key().filter(|_| command.is_write())
             && let Some(node) = member(delivery.memory(delivery.to))
@@ -226,6 +248,7 @@ impl Invariant<RedisNode> for KeysAtOwner {
         self.note_slots(look);
         for file in files(look) {
             let master = file.master(look.node);
+            slot(&mut self.nodes, look.node).covers_snapshot &= master.is_none();
             let before = std::mem::replace(&mut slot(&mut self.nodes, look.node).master, master);
             if let (Some(before), None) = (before, master) {
                 self.on_promotion(before, file, look);
@@ -251,6 +274,9 @@ impl Invariant<RedisNode> for KeysAtOwner {
                 let owner = node.conf().map.owner(slot);
                 let mut exemption = self.exemption(id, key);
                 let why = if owner != Some(id) && !node.conf().is_importing(slot) {
+                    let is_covered =
+                        self.nodes.get(id.index()).is_some_and(|it| it.covers_snapshot);
+                    exemption = exemption.filter(|limit| !is_covered || *limit != OLD_SNAPSHOT);
                     format!("{name} has `{key}`, but neither owns nor imports slot {slot}")
                 } else if let Some(other) = holders.insert((key, owner), id) {
                     exemption = exemption.or(self.exemption(other, key));

@@ -1,8 +1,10 @@
 //! The invariants of a cluster.
 
 mod candidates;
+mod causes;
 mod clocks;
 mod convergence;
+mod deletions;
 mod elections;
 mod evidence;
 mod failures;
@@ -25,6 +27,7 @@ pub(in crate::redis) use service::{may_fail, settling_time};
 use sim_engine::{EventId, Invariant, InvariantInfo, Look, Violation};
 
 use self::candidates::CandidateRules;
+use self::causes::ChangesHaveCauses;
 use self::convergence::{EpochsDiffer, FailureDetected, ViewsConverge};
 use self::elections::{OneOwnerPerEpoch, WinnerHasMajority};
 use self::failures::{FailIsBroadcast, FailNeedsMajority};
@@ -57,6 +60,7 @@ pub const INFO: &[InvariantInfo] = &[
     ReshardingKeepsKeys::INFO,
     AskKeepsMap::INFO,
     OneKeyNeedsNoRetry::INFO,
+    ChangesHaveCauses::INFO,
     ACKNOWLEDGED_WRITES,
     convergence::VIEWS_CONVERGE,
     convergence::EPOCHS_DIFFER,
@@ -82,6 +86,7 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
         Box::new(ReshardingKeepsKeys::default()),
         Box::new(AskKeepsMap::default()),
         Box::new(OneKeyNeedsNoRetry::default()),
+        Box::new(ChangesHaveCauses::default()),
         Box::new(AcknowledgedWrites::default()),
         Box::new(Settled::<ViewsConverge>::default()),
         each_recovery::<_, EpochsDiffer>(),

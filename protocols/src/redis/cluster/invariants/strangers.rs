@@ -57,7 +57,7 @@ pub(super) fn joins(node: NodeId, recovery: &Recovery<'_, RedisNode>) -> bool {
     settings(recovery.node_list(), node).is_some_and(|it| it.cluster.joins)
 }
 
-fn table<'a>(node: NodeId, recovery: &Recovery<'a, RedisNode>) -> Option<&'a NodesConf> {
+pub(super) fn table<'a>(node: NodeId, recovery: &Recovery<'a, RedisNode>) -> Option<&'a NodesConf> {
     let conf = member(recovery.memory(node)).map_or(&recovery.durable(node).nodes, Member::conf);
     conf.exists().then_some(conf)
 }

@@ -8,8 +8,8 @@ use super::{Member, count};
 use crate::redis::cluster::facts::{BUMP, ClusterFact};
 use crate::redis::cluster::layout::node_id;
 use crate::redis::cluster::mutants::{
-    DATA_AGE_RESET, DEMOTE_WITH_SLOTS, FOLLOW_ITSELF, KEEP_COLLISION, KEEP_LOST_KEYS,
-    KEEP_OLD_LINK, KEEP_UNCLAIMED, LOST_KEYS_NOT_PROPAGATED,
+    COLLIDE_WITH_REPLICA, DATA_AGE_RESET, DEMOTE_EMPTY_MASTER, DEMOTE_WITH_SLOTS, FOLLOW_ITSELF,
+    KEEP_COLLISION, KEEP_LOST_KEYS, KEEP_OLD_LINK, KEEP_UNCLAIMED, LOST_KEYS_NOT_PROPAGATED,
 };
 use crate::redis::message::Message;
 use crate::redis::state::Entry;
@@ -110,7 +110,7 @@ impl Member {
         let is_other = |next: &NodeId| *next != self.id && self.conf().knows(*next);
         let may_follow =
             cx.config().cluster.allow_replica_migration || lost.len() == claim.slots.len();
-        if lost.len() > 0 && is_empty && may_follow {
+        if (lost.len() > 0 || cx.mutant(DEMOTE_EMPTY_MASTER)) && is_empty && may_follow {
             // This is how a replaced master and its other replicas find the winner of an election.
             self.follow_owner(cx, owner, out);
         } else if let Some(next) = self.conf().master(own).filter(is_other) {
@@ -208,7 +208,7 @@ impl Member {
         let is_equal = self.conf().config_epoch(peer) == self.claim.epoch;
         let collides = is_equal
             && header.claim.epoch == self.claim.epoch
-            && header.is_master
+            && (header.is_master || cx.mutant(COLLIDE_WITH_REPLICA))
             && self.is_master();
         // Equal epochs cannot order two claims of one slot. They arise without an election, as
         // after a migration (`clusterHandleConfigEpochCollision`).

@@ -10,7 +10,7 @@ use super::identity::new_id;
 use super::suspicions::Reports;
 use super::{Member, TICK, count};
 use crate::redis::cluster::layout;
-use crate::redis::cluster::mutants::FORGET_VOTE;
+use crate::redis::cluster::mutants::{FORGET_VOTE, UNVERIFIED_KEYS};
 use crate::redis::roles::{Port, Timer, servers};
 use crate::redis::server::Server;
 use crate::redis::state::Disk;
@@ -113,6 +113,8 @@ impl Member {
             self.start_ends_at = cx.monotonic() + WRITABLE_DELAY;
             self.rejoins_at = Instant::ZERO;
         }
-        self.verify_slots(out);
+        if !cx.mutant(UNVERIFIED_KEYS) {
+            self.verify_slots(out);
+        }
     }
 }

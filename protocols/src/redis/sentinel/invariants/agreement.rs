@@ -5,7 +5,7 @@ use sim_engine::{
     Reads, Recovery, Violation,
 };
 
-use super::forgotten::{FORGOTTEN, Forgotten};
+use super::forgotten::Forgotten;
 use super::overlap::{Failovers, View};
 use super::reverted::Reverted;
 use crate::kit::{RecoveryWatch, connection_fault, node_fault};
@@ -106,11 +106,11 @@ impl SentinelsAgree {
                 if let Some(limit) = self.reverted.limit_of(master) {
                     return Err(violation.exempt_if(true, limit));
                 }
-                if !self.forgotten.by_all(node, recovery) {
+                let Some(limit) = self.forgotten.limit_of(node, recovery) else {
                     return Err(violation);
-                }
+                };
                 // A known limit must not hide a bug at another server.
-                result = result.and(Err(violation.exempt_if(true, FORGOTTEN)));
+                result = result.and(Err(violation.exempt_if(true, limit)));
             }
         }
         result

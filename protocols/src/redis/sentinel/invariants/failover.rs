@@ -1,14 +1,19 @@
 //! The course of a failover.
 
-use sim_engine::{EventId, Instant, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation};
+use sim_engine::{
+    EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation,
+};
 
-use super::emitter;
+use super::{emitter, stepped};
 use crate::kit::{Checked, FactInvariant};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::events::{FAILOVERS, SentinelEvent};
 use crate::redis::facts::Fact;
-use crate::redis::invariants::own_config;
+use crate::redis::invariants::{has_waited, own_config};
+use crate::redis::message::Message;
+use crate::redis::roles::RedisRole;
+use crate::redis::state::Command;
 use crate::vec_map::VecMap;
 
 /// Replicas that synchronize may be unable to answer reads, so their number is limited.
@@ -39,6 +44,64 @@ impl FactInvariant<RedisNode> for ParallelSyncs {
         }
         let why = format!("{busy} replicas synchronize at the same time; the limit is {limit}");
         Err(Violation::new(why, [event]))
+    }
+}
+
+/// [`ParallelSyncs`], and the same limit for the commands that one step sends, reported or not.
+#[derive(Debug, Default)]
+pub(super) struct SyncsSent {
+    exercised: u64,
+}
+
+fn assigns_master(message: &Message) -> bool {
+    let Message::Command { command: Command::Transaction(parts), .. } = message else {
+        return false;
+    };
+    matches!(parts.first(), Some(Command::ReplicaOf(Some(_))))
+}
+
+impl Invariant<RedisNode> for SyncsSent {
+    fn name(&self) -> &'static str {
+        ParallelSyncs::INFO.name
+    }
+
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::FACTS.and(Reads::MESSAGES)
+    }
+
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Sentinel(_))
+    }
+
+    fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
+        for (event, fact) in look.facts() {
+            // The last commands ignore the limit (`sentinelFailoverDetectEnd`).
+            if let Fact::Sentinel(SentinelEvent::About {
+                name: "+failover-end-for-timeout", ..
+            }) = fact
+            {
+                return Ok(());
+            }
+            let result = ParallelSyncs.check(fact, event, look);
+            self.exercised += u64::from(!matches!(result, Ok(false)));
+            result?;
+        }
+        let commands = look.sent().filter(|(_, _, message)| assigns_master(message));
+        let busy = commands.filter(|(event, ..)| !has_waited(look, *event)).count();
+        // A single command can be a correction, and a crash hides the settings.
+        if busy <= 1 || stepped(look).is_none() {
+            return Ok(());
+        }
+        let limit = own_config(look).sentinel.parallel_syncs;
+        if u32::try_from(busy).is_ok_and(|busy| busy <= limit) {
+            return Ok(());
+        }
+        let why = format!("{busy} replicas synchronize at the same time; the limit is {limit}");
+        Err(Violation::new(why, [look.event]))
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
     }
 }
 

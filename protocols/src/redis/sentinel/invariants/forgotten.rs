@@ -1,4 +1,4 @@
-//! The servers that Sentinels have dropped at `SENTINEL RESET`.
+//! The servers that Sentinels have dropped at `SENTINEL RESET`, or have never discovered.
 
 use std::collections::BTreeSet;
 
@@ -10,25 +10,38 @@ use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
 use crate::redis::roles::{sentinels, servers};
+use crate::redis::sentinel::start::configured;
 use crate::redis::state::Reply;
 use crate::vec_map::VecMap;
 
-pub(super) const FORGOTTEN: &str = "after SENTINEL RESET, only the replicas of the master are \
-                                    discovered again (Redis, sentinel.c, sentinelResetMaster)";
+const FORGOTTEN: &str = "after SENTINEL RESET, only the replicas of the master are discovered \
+                         again (Redis, sentinel.c, sentinelResetMaster)";
+const UNDISCOVERED: &str = "a replica that no Sentinel has discovered before a failover keeps the \
+                            old master (Redis, sentinel.c, sentinelRefreshInstanceInfo)";
 
-/// The servers that each Sentinel has not discovered since its last reset.
+/// What each Sentinel can know of the servers.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Forgotten(VecMap<NodeId, BTreeSet<NodeId>>);
+pub(super) struct Forgotten {
+    /// The servers that it has not discovered since its last reset.
+    dropped: VecMap<NodeId, BTreeSet<NodeId>>,
+    /// Those that its master has listed since its start, and those in its file at that start.
+    told: VecMap<NodeId, BTreeSet<NodeId>>,
+}
 
 impl Forgotten {
     pub(super) fn record(&mut self, look: &Look<'_, RedisNode>, fact: &Fact) {
         match fact {
             Fact::Sentinel(SentinelEvent::About { name: "+reset-master", of }) => {
                 let dropped = servers(look.node_list()).filter(|server| *server != of.node);
-                self.0.insert(look.node, dropped.collect());
+                self.dropped.insert(look.node, dropped.collect());
             }
             Fact::Sentinel(SentinelEvent::About { name: "+slave", of }) => {
-                self.0.entry(look.node).or_default().remove(&of.node);
+                self.dropped.entry(look.node).or_default().remove(&of.node);
+            }
+            Fact::Sentinel(SentinelEvent::Monitor { .. }) => {
+                let file = look.durable(look.node).monitor.iter();
+                let saved = file.flat_map(|it| it.replicas.iter().copied().chain([it.master]));
+                self.told.insert(look.node, saved.collect());
             }
             _ => {}
         }
@@ -37,24 +50,42 @@ impl Forgotten {
     /// A server that the master has listed is known again, whatever the Sentinel does with it.
     pub(super) fn note(&mut self, delivery: &Delivery<'_, RedisNode>) {
         if let Message::Reply { reply: Reply::Info(info), .. } = delivery.message
-            && let Some(dropped) = self.0.get_mut(&delivery.to)
             && let Some(receiver) = sentinel(delivery.memory(delivery.to))
             && receiver.master.node == delivery.from
         {
-            dropped.retain(|server| info.replicas.iter().all(|listed| listed.node != *server));
+            for listed in &info.replicas {
+                self.dropped.entry(delivery.to).or_default().remove(&listed.node);
+                self.told.entry(delivery.to).or_default().insert(listed.node);
+            }
         }
     }
 
-    /// Returns `true` if resets have left no Sentinel that could reconfigure the server.
-    pub(super) fn by_all(&self, server: NodeId, recovery: &Recovery<'_, RedisNode>) -> bool {
-        sentinels(recovery.node_list()).all(|node| {
-            let is_dropped = self.0.get(&node).is_some_and(|dropped| dropped.contains(&server));
+    /// The known limit that has left no Sentinel that could reconfigure the server.
+    pub(super) fn limit_of(
+        &self,
+        server: NodeId,
+        recovery: &Recovery<'_, RedisNode>,
+    ) -> Option<&'static str> {
+        let mut limit = FORGOTTEN;
+        for node in sentinels(recovery.node_list()) {
             // A switch of the master also adds servers.
             let is_monitored = sentinel(recovery.memory(node)).is_some_and(|running| {
                 running.master.node == server
                     || running.replicas.iter().any(|replica| replica.instance.node == server)
             });
-            is_dropped && !is_monitored
-        })
+            if is_monitored {
+                return None;
+            }
+            if self.dropped.get(&node).is_some_and(|dropped| dropped.contains(&server)) {
+                continue;
+            }
+            let first = configured(recovery.node_list(), node);
+            let is_told = self.told.get(&node).is_some_and(|told| told.contains(&server));
+            if is_told || first.master == server || first.replicas.contains(&server) {
+                return None;
+            }
+            limit = UNDISCOVERED;
+        }
+        Some(limit)
     }
 }

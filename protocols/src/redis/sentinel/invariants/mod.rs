@@ -104,7 +104,7 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
         each_fact::<_, PromotedBeforeAnnounced>(),
         each_fact::<_, ConfigEpochOrder>(),
         each_fact::<_, PatientConversion>(),
-        each_fact::<_, ParallelSyncs>(),
+        Box::new(failover::SyncsSent::default()),
         each_fact::<_, FailoverInterval>(),
         Box::new(TiltDecidesNothing::default()),
         Box::new(SentinelsAgree::default()),

@@ -13,7 +13,7 @@ use self::attempts::Repeats;
 use super::faults::{Hindrance, Hop};
 use super::landmarks::{Landmarks, ended_rule};
 use super::reason::{Kind, Reason};
-use super::{Part, majority, standstill};
+use super::{Part, endless, majority, standstill};
 use crate::story::{Scene, Window, before};
 
 /// Periodic work checks a rule this soon after the step from which its time runs.
@@ -27,6 +27,7 @@ pub(super) struct Walk<'s, 'a> {
     pub(super) landmarks: &'s Landmarks<'a>,
     pub(super) client: NodeId,
     outage: Window,
+    has_ended: bool,
     /// The time from here on has its parts, the latest one first.
     now: Instant,
     parts: Vec<Part>,
@@ -55,6 +56,7 @@ impl<'s, 'a> Walk<'s, 'a> {
             landmarks,
             client: outage.client,
             outage: Window { from: outage.time.start, to: outage.time.end },
+            has_ended: outage.has_ended,
             now: outage.time.end,
             parts: Vec::new(),
             leg: Leg::default(),
@@ -145,6 +147,9 @@ impl<'s, 'a> Walk<'s, 'a> {
         };
         let resolved = parts.into_iter().flat_map(resolve);
         let mut parts: Vec<Part> = resolved.flat_map(|part| majority::split(&self, part)).collect();
+        if !self.has_ended {
+            parts = parts.into_iter().flat_map(|part| endless::correct(&self, part)).collect();
+        }
         join_equal(&mut parts);
         parts
     }

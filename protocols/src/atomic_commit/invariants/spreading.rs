@@ -1,0 +1,116 @@
+//! A decision that one participant has reaches the nodes that can ask for it.
+
+use sim_engine::{Invariant, Look, NodeId, Reads, Violation};
+
+use super::{DECISIONS_SPREAD, decision_time};
+use crate::atomic_commit::config::{Config, Phases};
+use crate::atomic_commit::coordinator::Phase;
+use crate::atomic_commit::roles::CommitRole;
+use crate::atomic_commit::state::{Plan, Txn};
+use crate::atomic_commit::{CommitNode, Server};
+use crate::kit::{impairment, round_trip, too_slow};
+
+type Recovery<'a> = sim_engine::Recovery<'a, CommitNode>;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct DecisionsSpread {
+    /// The nodes that could have asked for a decision since the recovery began, and still lack it.
+    waiting: Vec<(NodeId, Txn)>,
+    suspension: Option<String>,
+    exercised: u64,
+}
+
+/// Returns `true` if a participant has the decision, and the inquiries of this node reach it.
+fn can_learn(node: NodeId, plan: &Plan, recovery: &Recovery<'_>) -> bool {
+    let config = recovery.config();
+    let are_well = |nodes: &[NodeId]| {
+        nodes.iter().all(|id| recovery.window.core.contains(id))
+            && impairment(recovery, nodes).is_none()
+    };
+    let has_decision = |id: &NodeId| recovery.durable(*id).outcomes.of(plan.txn).is_some();
+    let mut informed = plan.participants().filter(has_decision);
+    if node == plan.coordinator {
+        let all: Vec<NodeId> = plan.participants().chain([node]).collect();
+        return informed.next().is_some() && are_well(&all);
+    }
+    // A backup discards late replies.
+    let is_timely = round_trip(recovery) < config.collect_timeout;
+    let has_backup = |peer: NodeId| {
+        recovery.node_list().iter().any(|(id, node_spec)| {
+            matches!(&node_spec.role, CommitRole::Coordinator(it) if it.backup)
+                && are_well(&[node, id, peer])
+        })
+    };
+    let is_asked = |peer: NodeId| {
+        config.cooperative && are_well(&[node, peer]) || is_timely && has_backup(peer)
+    };
+    // With three phases, `termination` demands more.
+    config.phases == Phases::Two && informed.any(is_asked)
+}
+
+/// The undecided transactions whose decision a node can learn.
+fn learnable(node: NodeId, recovery: &Recovery<'_>) -> Vec<(NodeId, Txn)> {
+    let plans: Vec<&Plan> = match recovery.memory(node).and_then(|it| it.server()) {
+        Some(Server::Participant(it)) => {
+            it.log.doubts.values().map(|doubt| &*doubt.prepared.plan).collect()
+        }
+        Some(Server::Coordinator(it)) => {
+            let open = it.active.values().filter(|txn| !matches!(txn.phase, Phase::Decided(_)));
+            open.map(|txn| &*txn.plan).filter(|plan| plan.coordinator == node).collect()
+        }
+        None => Vec::new(),
+    };
+    let known = plans.into_iter().filter(|plan| can_learn(node, plan, recovery));
+    known.map(|plan| (node, plan.txn)).collect()
+}
+
+fn suspension(recovery: &Recovery<'_>) -> Option<String> {
+    let config = recovery.config();
+    let link = recovery.usual_link();
+    if link.loss > 0 {
+        return Some("the network loses messages at all times".to_owned());
+    }
+    let inquiries = decision_time(config, recovery.node_list(), link, recovery.usual_disk());
+    let timeouts = config.vote_timeout + config.resend + config.lock_timeout;
+    too_slow("a decision", inquiries.max(timeouts.times(2)), recovery.window.length())
+}
+
+impl Invariant<CommitNode> for DecisionsSpread {
+    fn name(&self) -> &'static str {
+        DECISIONS_SPREAD.name
+    }
+
+    fn reads(&self, _: &Config) -> Reads {
+        Reads::NOTHING
+    }
+
+    fn look(&mut self, _: &Look<'_, CommitNode>) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    fn recovery(&mut self, recovery: &Recovery<'_>) -> Result<(), Violation> {
+        let node_list = recovery.node_list();
+        let waiting: Vec<_> = node_list.ids().flat_map(|id| learnable(id, recovery)).collect();
+        if recovery.phase == sim_engine::Phase::Begins {
+            self.exercised += u64::from(!waiting.is_empty());
+            self.suspension = None;
+            self.waiting = waiting;
+            return Ok(());
+        }
+        self.waiting.retain(|it| waiting.contains(it));
+        let is_over = recovery.phase == sim_engine::Phase::Ends;
+        let Some(&(node, txn)) = self.waiting.first().filter(|_| is_over) else { return Ok(()) };
+        self.suspension = suspension(recovery);
+        let name = node_list.name(node);
+        let why = format!("{name} has not learned the decision on {txn} from a participant");
+        if self.suspension.is_some() { Ok(()) } else { Err(Violation::new(why, [])) }
+    }
+
+    fn suspension_reason(&self) -> Option<&str> {
+        self.suspension.as_deref()
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}

@@ -1,0 +1,113 @@
+//! An outage names the setting of a wait only if it becomes shorter with half of that setting.
+//!
+//! The causes in a trace cannot show that: another wait can overlap, or the client can try only
+//! once a second. So the same seed runs again, once for each setting.
+
+use partitura::run::{Prepared, prepare, recorded};
+use reports::Report;
+use reports::formats::{NamedWait, forget_setting, named_waits};
+use serde_json::{Value, json};
+use sim_engine::Duration;
+
+use crate::scenario::Scenario;
+
+/// The most events of all further runs together.
+const EVENTS_MAX: u64 = 500_000;
+/// An outage must change by this share of the wait. Half of a setting can take half of it.
+const SHARE_DIVISOR: u64 = 10;
+
+#[derive(Clone, Copy, Debug)]
+enum Change {
+    Halve,
+    Double,
+}
+
+/// Removes the settings that the outages of a run do not wait for.
+pub(super) fn keep(scenario: &Scenario, prepared: &Prepared, report: &mut Report) {
+    // With another setting, random faults hit other states. That proves nothing about one seed.
+    // A program of a user could take seconds for each run.
+    if scenario.file.chaos.is_some() || prepared.protocol == partitura::file::EXTERNAL {
+        return;
+    }
+    let waits = named_waits(report);
+    let mut settings: Vec<&str> = waits.iter().map(|wait| wait.setting.as_str()).collect();
+    settings.sort_unstable();
+    settings.dedup();
+    let runs = u64::try_from(settings.len()).unwrap_or(u64::MAX);
+    if runs.saturating_mul(report.outcome.events) > EVENTS_MAX {
+        return;
+    }
+    let seed = report.outcome.seed;
+    for setting in settings {
+        let run = |change| Some((change, changed(scenario, prepared, setting, change, seed)?));
+        // Some settings are already as small as their system allows.
+        let twin = run(Change::Halve).or_else(|| run(Change::Double));
+        let mut own = waits.iter().filter(|wait| wait.setting == setting);
+        if !twin.is_some_and(|(change, twin)| own.all(|wait| follows(wait, change, &twin))) {
+            forget_setting(&mut report.trace, setting);
+        }
+    }
+}
+
+/// The same seed with another value of a setting; `None` if the system refuses that value.
+fn changed(
+    scenario: &Scenario,
+    prepared: &Prepared,
+    setting: &str,
+    change: Change,
+    seed: u64,
+) -> Option<Report> {
+    let (name, value) = setting.split_once(' ')?;
+    let system = scenario.systems().iter().position(|name| *name == prepared.system)?;
+    let set = format!("systems.{system}.config.{name}={}", scaled(value, change)?);
+    let scenario = scenario.clone().with_sets(&[set]).ok()?;
+    let mutant = prepared.mutant.map(|mutant| mutant.0);
+    Some(recorded(&prepare(&scenario, &prepared.system, mutant).ok()?, seed, String::new()))
+}
+
+/// `400`, `2s` or `150ms..300ms` after a change, as `--set` takes it.
+fn scaled(value: &str, change: Change) -> Option<Value> {
+    if let Some((min, max)) = value.split_once("..") {
+        return Some(json!({ "min": scaled(min, change)?, "max": scaled(max, change)? }));
+    }
+    let apply = |number: u64| match change {
+        Change::Halve => number / 2,
+        Change::Double => number.saturating_mul(2),
+    };
+    if let Ok(number) = value.parse() {
+        return Some(json!(apply(number)));
+    }
+    let length: Duration = serde_json::from_value(json!(value)).ok()?;
+    Some(json!(Duration::nanos(apply(length.as_nanos()))))
+}
+
+/// True if the outage of a wait changes as its setting does.
+fn follows(wait: &NamedWait, change: Change, twin: &Report) -> bool {
+    let own = &wait.outage;
+    let outages = twin.outcome.outages(&twin.trace, twin.refusals);
+    let alike = outages.iter().filter(|other| {
+        let overlaps = other.time.start < own.time.end && own.time.start < other.time.end;
+        other.client == own.client && overlaps
+    });
+    let after: u64 = alike.map(|outage| outage.length().as_nanos()).sum();
+    let before = own.length().as_nanos();
+    let least = wait.length.as_nanos() / SHARE_DIVISOR;
+    match change {
+        Change::Halve => after + least < before,
+        Change::Double => before + least < after,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_times_and_ranges_are_scaled() {
+        let half = |value| scaled(value, Change::Halve).unwrap();
+        assert_eq!([half("2000"), half("1s")], [json!(1000), json!("500ms")]);
+        assert_eq!(half("150ms..300ms"), json!({"min": "75ms", "max": "150ms"}));
+        assert_eq!(scaled("1s", Change::Double), Some(json!("2s")));
+        assert_eq!(scaled("yes", Change::Halve), None);
+    }
+}
