@@ -32,6 +32,22 @@ pub enum Presumption {
     Commit,
 }
 
+/// What an administrator does with a transaction that stays in doubt, as with `XA COMMIT` or
+/// `XA ROLLBACK` by hand.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "CommitHeuristic")]
+#[non_exhaustive]
+pub enum Heuristic {
+    /// Nothing: the participant waits for the decision.
+    #[default]
+    Wait,
+    /// Commits it without the decision.
+    Commit,
+    /// Aborts it without the decision.
+    Rollback,
+}
+
 /// The termination protocol of three-phase commit, used when the coordinator does not respond.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
@@ -112,6 +128,9 @@ pub struct Config {
     /// Time in doubt after which a participant reports `doubt-exceeded`.
     #[setting(default = 1s, positive)]
     pub doubt_max: Duration,
+    /// What an administrator decides for a participant after `doubt_max`. Default: `wait`.
+    #[setting(default = Heuristic::Wait)]
+    pub heuristic: Heuristic,
     /// How long a coordinator waits for acknowledgements before it sends the decision again.
     #[setting(default = 100ms, positive)]
     pub resend: Duration,

@@ -71,6 +71,7 @@
 //!   `txn2-backup-coordinator-decides`.
 //! - The only participant with the decision fails with the coordinator; a guess is wrong:
 //!   `txn2-sole-informed-crash-blocks`, `@guess`.
+//! - An administrator ends the doubt of a participant: `txn2-heuristic-rollback`.
 //! - PREPARE does not arrive; arrives late: `txn2-backup-coordinator-decides@never-prepared`,
 //!   `@late-prepare`.
 //! - A lost acknowledgement: `txn2-participant-crash@lost-ack`.
@@ -107,7 +108,8 @@
 //!
 //! Trees of coordinators, checkpoints of logs (participants remember every outcome), shared locks
 //! for reads, and recovery after all participants of three-phase commit have failed, which requires
-//! finding out which of them failed last: the transaction stays in doubt.
+//! finding out which of them failed last: the transaction stays in doubt. A participant does not
+//! report a heuristic decision to its coordinator, as XA does with `XA_HEURRB` and `XA_HEURCOM`.
 
 mod client;
 mod config;
@@ -130,7 +132,7 @@ mod view;
 
 #[doc(hidden)]
 pub use client::Contacts;
-pub use config::{Config, LockPhase, Phases, Presumption, Variant};
+pub use config::{Config, Heuristic, LockPhase, Phases, Presumption, Variant};
 pub use coordinator::Coordinator;
 #[doc(hidden)]
 pub use coordinator::{ActiveTxn, Phase};

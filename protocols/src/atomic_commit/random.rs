@@ -5,12 +5,13 @@ use sim_engine::{Exemption, Setting, Strict};
 use super::config::{Config, Phases};
 
 /// The fields of both protocols.
-const COMMON: [Setting; 10] = [
+const COMMON: [Setting; 11] = [
     Setting::one_of("reads_are_transactions", &["true", "false"]),
     Setting::one_of("vote_timeout", &["30ms", "150ms", "600ms"]),
     Setting::one_of("doubt_timeout", &["20ms", "100ms", "500ms"]),
     Setting::one_of("rank_step", &["20ms", "200ms"]),
     Setting::one_of("collect_timeout", &["20ms", "200ms"]),
+    Setting::fixed("heuristic", "a guess gives up agreement by design"),
     Setting::fixed("doubt_max", "a limit of what is reported, not of what nodes do"),
     Setting::one_of("resend", &["20ms", "300ms"]),
     Setting::one_of("lock_timeout", &["10ms", "50ms", "400ms"]),

@@ -43,7 +43,7 @@ impl Router<Agent> for Lookups {
         event: Event,
         out: &mut Out,
     ) -> Next {
-        if matches!(event, Event::Admin(Admin::Stop)) {
+        if matches!(event, Event::Admin(Admin::Stop | Admin::Leave)) {
             out.halt();
         }
         let event = self.serf.step(cx, event, out);

@@ -51,4 +51,10 @@ pub enum Fact {
     /// A fact of the failure detector.
     #[fact(name = "serf-log", details = log_details(it))]
     Serf(gossip::Fact),
+    /// A server has completed `leave`.
+    #[fact(weight = 84, caption = "{node} is no longer a voter, and exits.")]
+    Left,
+    /// A server has ended `leave` without its removal.
+    #[fact(weight = 84, caption = "No leader has removed {node}. It exits, but remains a voter.")]
+    LeftAsVoter,
 }

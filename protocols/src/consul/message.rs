@@ -29,6 +29,15 @@ pub enum Message {
     /// A probe, or its answer.
     #[message(kind = "Serf", kinds = &["Serf"], label = it.to_string(), routine)]
     Serf(gossip::Message),
+    /// A server that leaves asks the leader to remove it from the voters.
+    #[message(label = "leave")]
+    Leave,
+    /// That removal is committed.
+    #[message(label = "removed")]
+    Removed,
+    /// A server that has left runs again.
+    #[message(label = "join")]
+    Join,
 }
 
 /// A call of an agent.

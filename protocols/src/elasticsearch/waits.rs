@@ -78,6 +78,29 @@ pub(super) fn for_check(
     }
 }
 
+/// Follows [`for_check`] at the last check. The time of an outage goes to that one.
+pub(super) fn for_retries(config: &ElasticsearchConfig, is_master: bool, peer: NodeId) -> Wait {
+    let name = match (config.is_zen(), is_master) {
+        (true, _) => "discovery.zen.fd.ping_retries",
+        (false, true) => "cluster.fault_detection.follower_check.retry_count",
+        (false, false) => "cluster.fault_detection.leader_check.retry_count",
+    };
+    Wait::new(WaitKind::Deadline, caption!("{node} waits for {peer} to answer a check", peer))
+        .by(name, &config.check_times(is_master).retries)
+}
+
+/// A node with a new disk is another voter, so `erased` can never vote again.
+pub(super) fn lack_of_disks(voters: Vec<NodeId>, erased: Vec<NodeId>) -> Wait {
+    let what = caption!(
+        "an election needs a majority of the voters {voters}, and the disk of {erased} was erased",
+        voters,
+        erased
+    );
+    let mut lack = Wait::new(WaitKind::Lack, what);
+    lack.lacks_majority = true;
+    lack
+}
+
 pub(super) fn lack_of_copies(shard: ShardId, in_sync: Vec<NodeId>, stale: Vec<NodeId>) -> Wait {
     let what = if stale.is_empty() {
         caption!("shard {shard} is red: it needs a copy of {in_sync}", shard, in_sync)

@@ -46,7 +46,7 @@ impl Router<Process> for Cache {
                 out.set_timer(Alarm::Fetch, interval);
                 self.transport.call_if_idle(cx, Call::Fetch, out);
             }
-            Event::Admin(Admin::Stop) => out.halt(),
+            Event::Admin(Admin::Stop | Admin::Leave) => out.halt(),
             event => {
                 if let Some(Ended::Fetched { instances, .. }) = self.transport.step(cx, event, out)
                 {

@@ -2,7 +2,7 @@
 
 #![expect(clippy::needless_pass_by_value, reason = "callers collect nodes only for a caption")]
 
-use sim_engine::{Duration, NodeId, Wait, WaitKind};
+use sim_engine::{Duration, Meaning, NodeId, Wait, WaitKind};
 
 use super::Hdfs;
 use super::config::HdfsConfig;
@@ -71,4 +71,11 @@ pub(super) fn lack_of_journal_nodes(missing: Vec<NodeId>) -> Wait {
 pub(super) fn of_zookeeper(config: &HdfsConfig, wait: Wait) -> Wait {
     let by_session = |wait| by_setting!(wait, Hdfs, config.zookeeper_session_timeout);
     config.sessions().name_setting(wait, by_session)
+}
+
+pub(super) fn failed_write() -> Meaning {
+    let begins = caption!(
+        "{node} leaves the call unanswered, and takes no more edits until the next segment"
+    );
+    Meaning::Fault { begins, ends: None }
 }

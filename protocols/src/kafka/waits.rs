@@ -107,6 +107,15 @@ pub(super) fn small_isr(config: &KafkaConfig, replicas: Vec<NodeId>, isr: Vec<No
     Wait::new(WaitKind::Lack, what).by("min.insync.replicas", &config.min_insync_replicas)
 }
 
+pub(super) fn sole_replica(partition: Partition, broker: NodeId) -> Wait {
+    let what = caption!(
+        "{partition} needs {broker} as its leader, and has no other replica",
+        partition,
+        broker
+    );
+    Wait::new(WaitKind::Lack, what).by("replication.factor", "1")
+}
+
 /// `members` could lead, but are fenced.
 pub(super) fn offline(partition: Partition, members: Vec<NodeId>, running: Vec<NodeId>) -> Wait {
     if running.is_empty() {

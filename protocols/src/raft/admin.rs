@@ -2,16 +2,17 @@
 
 use std::fmt;
 
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Deserializer};
+use serde_json::{Value, json};
 
 use crate::command_text::{self, TextOrObject};
 
 /// An administrator's command in a scenario file: `{"transfer": {"to": "n2"}}`. Only the leader
-/// accepts them, except `snapshot`.
+/// accepts them, except `snapshot` and `force-new-cluster`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(remote = "Self", rename_all = "kebab-case", deny_unknown_fields)]
-#[schemars(rename = "RaftCommand")]
+#[schemars(rename = "RaftCommand", transform = add_force_new_cluster)]
 pub enum Admin {
     /// Transfer leadership (dissertation 3.10).
     Transfer {
@@ -65,6 +66,20 @@ pub enum Admin {
     Snapshot {},
 }
 
+/// The argument of the `Remove` that stands for `force-new-cluster`. A new variant would break the
+/// matches in the programs of users.
+const ALL_OTHERS: &str = "all other members";
+
+/// Adds the command that exists only as a text.
+fn add_force_new_cluster(schema: &mut Schema) {
+    let about = "Restart this etcd server as the only member of its cluster. It keeps only the \
+                 entries that it knows as committed, so acknowledged writes can be lost.";
+    if let Some(commands) = schema.get_mut("oneOf").and_then(Value::as_array_mut) {
+        let command = json!({"description": about, "type": "string", "const": "force-new-cluster"});
+        commands.push(command);
+    }
+}
+
 /// Reads the name of a command with its fields, or a text that a story prints.
 impl<'de> Deserialize<'de> for Admin {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
@@ -87,9 +102,19 @@ impl TextOrObject for Admin {
 }
 
 const SUPPORTED: &str = "transfer to NODE, add NODE, add learner NODE, promote NODE, demote NODE, \
-                         remove NODE, change +NODE ~NODE -NODE, leave joint, snapshot";
+                         remove NODE, change +NODE ~NODE -NODE, leave joint, snapshot, \
+                         force-new-cluster";
 
 impl Admin {
+    /// Returns the command `force-new-cluster`: a restart of an etcd server with that flag.
+    pub fn force_new_cluster() -> Self {
+        Self::Remove { server: ALL_OTHERS.to_owned() }
+    }
+
+    pub(super) fn forces_new_cluster(&self) -> bool {
+        matches!(self, Self::Remove { server } if server == ALL_OTHERS)
+    }
+
     fn parse(text: &str) -> Option<Self> {
         let words: Vec<&str> = text.split_whitespace().collect();
         let server = (*words.last()?).to_owned();
@@ -111,6 +136,7 @@ impl Admin {
             }
             ["leave", "joint"] => Self::Leave {},
             ["snapshot"] => Self::Snapshot {},
+            ["force-new-cluster"] => Self::force_new_cluster(),
             _ => return None,
         })
     }
@@ -118,6 +144,9 @@ impl Admin {
 
 impl sim_engine::Admin for Admin {
     fn rename_nodes(&mut self, rename: &mut dyn FnMut(&mut String)) {
+        if self.forces_new_cluster() {
+            return;
+        }
         match self {
             Self::Transfer { to: server }
             | Self::AddVoter { server }
@@ -141,6 +170,7 @@ impl fmt::Display for Admin {
             Self::AddLearner { server } => write!(f, "add learner {server}"),
             Self::Promote { server } => write!(f, "promote {server}"),
             Self::Demote { server } => write!(f, "demote {server}"),
+            Self::Remove { .. } if self.forces_new_cluster() => f.write_str("force-new-cluster"),
             Self::Remove { server } => write!(f, "remove {server}"),
             Self::Join { add, learn, remove, .. } => {
                 f.write_str("change")?;

@@ -42,7 +42,8 @@
 //! [profile](Profile) a configuration takes effect when it is appended, and heartbeats are empty
 //! AppendEntries. In etcd's profile it takes effect when it is applied, heartbeats are separate
 //! messages without a log index, timeouts are whole ticks (`ticks`), and the facts are those that
-//! etcd logs (`etcd`). It also has the rules of the etcd server (`stalls`, `member_checks`).
+//! etcd logs (`etcd`). It also has the rules of the etcd server (`stalls`, `member_checks`,
+//! `new_cluster`).
 //!
 //! # What is left out
 //!

@@ -146,3 +146,13 @@ pub(super) fn lack_of_master(slot: u64, shard: Vec<NodeId>) -> Wait {
         caption!("slot {slot} needs one of {shard} as its master", slot, shard),
     )
 }
+
+/// A replica gives up an attempt that hangs. Clients lack it only if writes need replicas.
+pub(super) fn lack_of_link(config: &RedisConfig, peer: NodeId) -> Option<Wait> {
+    let what = caption!(
+        "{node} has no link to its master {peer}, and tries again only after its timeout",
+        peer
+    );
+    let lack = Wait::new(WaitKind::Lack, what).by_time("repl-timeout", config.repl_timeout);
+    (config.min_replicas_to_write > 0).then_some(lack)
+}

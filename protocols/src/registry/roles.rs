@@ -1,6 +1,7 @@
 //! The roles and the command in scenario files, and the numbers of instances.
 
 use std::fmt;
+use std::hash::{Hash, Hasher};
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -103,13 +104,25 @@ impl sim_engine::Role for RegistryRole {
 }
 
 /// A command of an administrator.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 #[schemars(rename = "RegistryCommand")]
 #[non_exhaustive]
 pub enum Admin {
     /// Ends the process, until a `restart`. An instance deregisters first.
     Stop,
+    /// `consul leave`: a server of Consul gives up its vote and then exits. For all other nodes it
+    /// is `stop`.
+    Leave,
+}
+
+/// `stop` adds nothing to the digest of a run, as in earlier releases.
+impl Hash for Admin {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        if *self == Self::Leave {
+            state.write_u8(1);
+        }
+    }
 }
 
 impl sim_engine::Admin for Admin {}
@@ -119,7 +132,10 @@ pub(crate) const INCIDENTS: &[&str] = &[r#"[{"admin": {"node": "{target}", "comm
 
 impl fmt::Display for Admin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("stop")
+        f.write_str(match self {
+            Self::Stop => "stop",
+            Self::Leave => "leave",
+        })
     }
 }
 

@@ -1,6 +1,6 @@
 //! The waits that depend on the state of a node, for the explanation of outages.
 
-use sim_engine::{NodeId, Protocol, Wait, WaitKind};
+use sim_engine::{Meaning, NodeId, Protocol, Wait, WaitKind};
 
 use super::Vrrp;
 use super::config::VrrpConfig;
@@ -45,4 +45,9 @@ pub(super) fn for_first_probe() -> Wait {
 
 pub(super) fn for_arp_reply() -> Wait {
     Wait::new(WaitKind::Attempt, caption!("{node} waits for an ARP reply"))
+}
+
+pub(super) fn leftover(router: NodeId) -> Meaning {
+    let begins = caption!("{router} keeps the address, since keepalived cannot remove it", router);
+    Meaning::Fault { begins, ends: None }
 }

@@ -38,7 +38,7 @@ impl Router<Process> for Lookups {
         event: Event,
         out: &mut Out,
     ) -> Next {
-        if matches!(event, Event::Admin(Admin::Stop)) {
+        if matches!(event, Event::Admin(Admin::Stop | Admin::Leave)) {
             out.halt();
         }
         let config = cx.config().zookeeper();

@@ -43,7 +43,7 @@ impl Instance {
             out.emit(Fact::Registry(registry::Fact::registering(cx)));
             self.register();
         }
-        if matches!(event, Event::Admin(Admin::Stop)) {
+        if matches!(event, Event::Admin(Admin::Stop | Admin::Leave)) {
             self.is_stopping = true;
             out.emit(Fact::Registry(registry::Fact::Deregistering));
             self.znodes.close_session();
@@ -115,7 +115,7 @@ impl Service for Process {
     fn step(&mut self, cx: &mut Cx<'_>, event: Event, out: &mut Out) {
         match (&mut self.0, event) {
             (Kind::Instance(instance), event) => instance.step(cx, event, out),
-            (Kind::Server(_), Event::Admin(Admin::Stop)) => out.halt(),
+            (Kind::Server(_), Event::Admin(Admin::Stop | Admin::Leave)) => out.halt(),
             (Kind::Server(server), event) => {
                 if let Some(event) = Zookeeper::event(event) {
                     server.step(&Zookeeper, cx, &cx.config().zookeeper(), event, out);

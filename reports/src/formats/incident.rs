@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, Trace, TraceEvent};
 
+use super::remarks::{self, Settings};
 use crate::preset::Detail;
 use crate::report::{Report, violations};
 use crate::sort::{IntoSet, Sort};
@@ -68,8 +69,36 @@ pub(super) fn lines(report: &Report, story: &Story, is_incident: bool) -> Vec<Li
     }
     if is_incident {
         fold_cycles(&report.trace, &mut lines);
+        add_remarks(report, &mut lines);
     }
     lines
+}
+
+/// Among many faults there is no room for remarks.
+fn add_remarks(report: &Report, lines: &mut Vec<Line>) {
+    if super::clients::is_brief(report) {
+        return;
+    }
+    let scene = Scene::of(report);
+    // The captions of a scenario already say what matters.
+    if scene.has_captions() {
+        return;
+    }
+    let mut settings = Settings::of_outages(&scene);
+    for line in lines.iter_mut() {
+        if let Some(remark) = settings.behind(&scene, line.event) {
+            line.sentence = format!("{} {remark}", words::full_stop(&line.sentence));
+        }
+    }
+    let effects = scene.events().filter_map(|event| Some((event, remarks::effect(&scene, event)?)));
+    for (event, sentence) in effects.take(most(report, FAULTS_MAX)) {
+        let previous = lines.iter().rposition(|line| (line.at, line.event) <= (event.at, event.id));
+        let place = previous.map_or(0, |place| place + 1);
+        lines.insert(place, Line::new(event.at, event.id, sentence));
+    }
+    let Some(last) = report.trace.events.last() else { return };
+    let line = |sentence| Line::new(report.trace.end, last.id, sentence);
+    lines.extend(remarks::at_end(&scene).into_iter().map(line));
 }
 
 /// The further captions of a lesson, and the commands at whose time it has no caption.

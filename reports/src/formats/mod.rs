@@ -11,6 +11,7 @@ mod obstacles;
 mod outcome_json;
 mod perfetto;
 mod reasons;
+mod remarks;
 mod sequence;
 mod shiviz;
 mod terminal;

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Caption, Detail, EventId, EventKind, NodeId, Trace, TraceEvent};
+use sim_engine::{Caption, Detail, Ending, EventId, EventKind, Instant, NodeId, Trace, TraceEvent};
 
 use super::draft::{Draft, Kind};
-use super::{Scene, StoryStep, words};
+use super::{Scene, StoryStep, script, words};
 use crate::sort::IntoSet;
 
 /// Fewer events are told one by one.
@@ -17,10 +17,29 @@ const ROUTINE_MIN: usize = 8;
 /// outages tell how long its operations have kept failing.
 pub(super) fn keep_first_failures(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
     let mut has_failed: BTreeSet<Option<NodeId>> = BTreeSet::new();
+    let repeats = equal_failures(scene).into_iter().flat_map(|ends| ends.into_iter().skip(1));
+    let later = repeats.map(|(_, event)| event).into_set();
     drafts.retain(|draft| {
         let is_repeat = draft.kind == Kind::Operation && !has_failed.insert(draft.node);
-        !is_repeat || !scene.has_workload() || scene.chain.witness.contains(&draft.event)
+        let is_folded = later.contains(&draft.event) || (is_repeat && scene.has_workload());
+        !is_folded || scene.chain.witness.contains(&draft.event)
     });
+}
+
+/// The ends of operations that fail in the same way, for each client that has too few for a
+/// workload. An operation that a step begins keeps its own caption.
+fn equal_failures(scene: &Scene<'_>) -> Vec<Vec<(Instant, EventId)>> {
+    if scene.has_workload() {
+        return Vec::new();
+    }
+    let scripted = script::ops(scene);
+    let mut series: BTreeMap<_, Vec<(Instant, EventId)>> = BTreeMap::new();
+    for (_, op) in scene.ops.iter().enumerate().filter(|(index, _)| !scripted.contains(index)) {
+        if let Some((at, event, Ending::Failed(why) | Ending::Unknown(why))) = op.end {
+            series.entry((op.client, *why)).or_default().push((at, event));
+        }
+    }
+    series.into_values().filter(|ends| ends.len() >= COUNT_MIN).collect()
 }
 
 /// Removes the captions of routine, and the later rounds of each cycle.
@@ -62,8 +81,16 @@ pub(super) fn add_counts(scene: &Scene<'_>, steps: &mut [StoryStep]) {
     if scene.violation.is_some() || scene.first_fault().is_none() {
         return;
     }
+    let failures = equal_failures(scene);
+    let count_from = |id: EventId| {
+        let Some(ends) = failures.iter().find(|ends| ends[0].1 == id) else {
+            return of(scene.trace, id).map(|(_, count)| count);
+        };
+        let (last, _) = ends.last()?;
+        Some(format!("This happens {} times, last at {}.", ends.len(), words::moment(*last)))
+    };
     for step in steps {
-        if let Some((_, count)) = step.sole_event().and_then(|id| of(scene.trace, id)) {
+        if let Some(count) = step.sole_event().and_then(count_from) {
             step.sentence = format!("{} {count}", words::full_stop(&step.sentence));
             step.has_count = true;
         }

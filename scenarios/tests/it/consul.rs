@@ -61,6 +61,29 @@ fn times(told: &Told, fact: &str) -> Vec<u64> {
     all
 }
 
+fn command(at: &str, node: &str, command: &str) -> Value {
+    json!({"at": at, "do": {"admin": {"node": node, "command": command}}})
+}
+
+#[test]
+fn the_last_server_leads_if_the_others_leave_but_not_if_they_stop() {
+    for (word, is_served) in [("leave", true), ("stop", false)] {
+        let steps = [command("20s", "n1", word), command("55s", "n2", word), read("75s")];
+        let told = run(&json!({}), &steps, 1);
+        assert_eq!(lookups(&told)[0].0 == listed(), is_served, "{word}");
+        assert_eq!(times(&told, "left").len(), if is_served { 2 } else { 0 }, "{word}");
+    }
+}
+
+#[test]
+fn a_server_that_has_left_is_added_again_after_its_restart() {
+    let restart = json!({"at": "25s", "do": {"restart": {"node": "n3"}}});
+    // Without the vote of n3, n1 would be one of two voters.
+    let steps = [command("20s", "n3", "leave"), restart, kill("45s", &["n2"]), read("80s")];
+    let told = run(&json!({}), &steps, 1);
+    assert_eq!(lookups(&told)[0].0, listed());
+}
+
 #[test]
 fn an_election_waits_for_the_timers_of_a_majority() {
     let leaderless = |seed| {

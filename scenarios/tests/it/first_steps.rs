@@ -35,6 +35,17 @@ fn new_replaces_no_file_and_knows_other_names() {
 }
 
 #[test]
+fn new_takes_the_terms_that_list_knows() {
+    let folder = Folder::new("new-terms");
+    for (term, protocol) in
+        [("keepalived", "vrrp"), ("Cassandra", "dynamo"), ("xa", "two-phase-commit")]
+    {
+        let (code, out, err) = folder.texts(&format!("new {term}"));
+        assert!(code == 0 && out.contains(&format!("my-{protocol}.json")), "{term}: {out}{err}");
+    }
+}
+
+#[test]
 fn help_groups_the_commands() {
     let (_, out, _) = Folder::new("help").texts("--help");
     let parts = [

@@ -42,6 +42,7 @@ mod glossary;
 mod hbase;
 mod hermitage;
 mod history_verdicts;
+mod incident_stories;
 mod incidents;
 mod interleavings;
 mod interrupt;

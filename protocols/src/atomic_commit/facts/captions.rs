@@ -171,6 +171,9 @@ pub(super) fn done(
             "{node} has received no decision on {txn} for {waited} and {does} on its own."
         }
         Source::Message(_) if doubt.is_some() => "{node} {does} {txn} and releases its locks.",
+        Source::Unilateral if doubt.is_some() => {
+            "{node} {does} {txn} heuristically after {doubt} in doubt, and releases its locks."
+        }
         Source::Unilateral => "{node} has not voted yes on {txn}, so it {does} on its own.",
         Source::Message(_) | Source::Termination | Source::LastAgent => return None,
     };

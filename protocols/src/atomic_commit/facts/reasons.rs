@@ -47,7 +47,7 @@ pub enum Source {
     Message(NodeId),
     /// By an inquiry to another participant or a backup.
     Peer(NodeId),
-    /// It aborted on its own before its vote.
+    /// It aborted on its own before its vote, or an administrator ended its doubt.
     Unilateral,
     /// It took over and decided.
     Termination,

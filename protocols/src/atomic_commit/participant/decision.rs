@@ -58,9 +58,11 @@ impl Participant {
             Decision::Commit => Record::Committed(txn),
             Decision::Abort => Record::Aborted(txn),
         };
+        // No inquiry can restore a heuristic decision, so its record is forced.
+        let is_heuristic = by == Source::Unilateral && doubt.is_some();
         if self.log.outcomes.of(txn).is_some() {
             // The record was written before the reply to an inquiry.
-        } else if cx.config().requires_ack(decision == Decision::Commit) {
+        } else if is_heuristic || cx.config().requires_ack(decision == Decision::Commit) {
             // After the acknowledgment the coordinator forgets the transaction, and an inquiry
             // could get the opposite presumption (Mohan et al.).
             out.persist(&mut self.log, record);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use sim_engine::{Duration, Instant, NodeId};
 
 use super::{Doubt, Participant};
-use crate::atomic_commit::config::{Phases, Variant};
+use crate::atomic_commit::config::{Heuristic, Phases, Variant};
 use crate::atomic_commit::facts::{Fact, Reason, Source};
 use crate::atomic_commit::message::{Message, State};
 use crate::atomic_commit::mutants::{
@@ -71,11 +71,16 @@ impl Participant {
         }
     }
 
-    pub(super) fn on_doubt_max(&mut self, cx: &Cx<'_>, txn: Txn, out: &mut Out) {
+    pub(super) fn on_doubt_max(&mut self, cx: &mut Cx<'_>, txn: Txn, out: &mut Out) {
         let Some(doubt) = self.doubts.get(txn) else { return };
         let waited = cx.monotonic() - doubt.since;
         out.emit(Fact::DoubtExceeded { txn, waited, was_down: doubt.recovering });
-        out.set_timer(Alarm::DoubtMax(txn), cx.config().doubt_max);
+        let guess = match cx.config().heuristic {
+            Heuristic::Wait => return out.set_timer(Alarm::DoubtMax(txn), cx.config().doubt_max),
+            Heuristic::Commit => Decision::Commit,
+            Heuristic::Rollback => Decision::Abort,
+        };
+        self.apply_decision(cx, (txn, guess), Source::Unilateral, out);
     }
 
     /// Sends inquiries to the coordinator and its backups and, with cooperative termination, to the

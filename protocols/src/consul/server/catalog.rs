@@ -1,7 +1,9 @@
 //! A server: the catalog on top of an embedded Raft server, and the three modes of a lookup.
 
+mod voters;
+
 use sim_engine::embed::Embedding;
-use sim_engine::{Duration, Never, NodeId, Operation, Standing, Wait};
+use sim_engine::{Duration, Instant, Never, NodeId, Operation, Standing, Wait};
 
 use super::elections::{ELECTION, Elections, refuse_vote};
 use super::forwarder::{FORWARD, Forwarder, HOLD};
@@ -74,6 +76,8 @@ pub(in crate::consul) struct Server {
     elections: Elections,
     forwarder: Forwarder,
     leadership: Option<Leadership>,
+    /// When it received `leave`.
+    leaves_since: Option<Instant>,
 }
 
 impl Server {
@@ -86,6 +90,7 @@ impl Server {
             elections: Elections::new(cx),
             forwarder: Forwarder::new(),
             leadership: None,
+            leaves_since: None,
         }
     }
 
@@ -106,6 +111,9 @@ impl Server {
     }
 
     pub(super) fn step(&mut self, cx: &mut Cx<'_>, members: &Serf, event: Event, out: &mut Out) {
+        if self.changes_voters(cx, &event, out) {
+            return;
+        }
         let for_raft = match event {
             Event::Admin(Admin::Stop) => return out.halt(),
             Event::Received { link, message: Message::Call(rpc) } => {
@@ -157,6 +165,7 @@ impl Server {
         };
         self.step_raft(cx, for_raft, out);
         self.notice_leader(cx, members, out);
+        self.exit_if_removed(cx, out);
     }
 
     /// `getLeader`: a server does not call a leader that gossip has found dead.
@@ -293,7 +302,7 @@ impl Server {
     fn check_lease(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Some(leadership) = &self.leadership else { return };
         let lease = cx.config().leader_lease();
-        if leadership.has_lease(cx) {
+        if leadership.has_lease(cx, self.raft().configuration()) {
             return out.set_timer(LEASE, share(lease, 5));
         }
         out.emit_now(Fact::LeaseLost { lease });
@@ -313,6 +322,7 @@ impl Server {
         self.reconcile(cx, members, out);
         self.reconcile_followers(cx, members, out);
         self.notice_leader(cx, members, out);
+        self.request_change(cx, out);
     }
 
     /// Servers are in the catalog, too. So one that was cut off has missed an entry, and cannot win

@@ -53,7 +53,7 @@ impl Instance {
                 self.is_syncing = true;
                 self.calls.call(cx, members, Query::Register, out);
             }
-            Event::Admin(Admin::Stop) => {
+            Event::Admin(Admin::Stop | Admin::Leave) => {
                 self.stage = Stage::Leaving;
                 out.emit(Fact::Registry(registry::Fact::Deregistering));
                 out.cancel_timer(SYNC);

@@ -5,7 +5,7 @@ use sim_engine::{Instant, LinkId, NodeId};
 use crate::consul::message::{Message, Return, Rpc};
 use crate::consul::serf::Serf;
 use crate::consul::{Cx, Out};
-use crate::kit::quorum::majority;
+use crate::raft::Membership;
 use crate::registry::servers;
 use crate::vec_map::VecMap;
 
@@ -53,9 +53,9 @@ impl Leadership {
 
     /// The lease is half an election timeout. So unless the leader pauses, it resigns before its
     /// successor is elected.
-    pub(super) fn has_lease(&self, cx: &Cx<'_>) -> bool {
-        let is_recent = |at: &&Instant| cx.monotonic().since(**at) < cx.config().leader_lease();
-        self.contacts.values().filter(is_recent).count() + 1 >= majority(self.contacts.len() + 1)
+    pub(super) fn has_lease(&self, cx: &Cx<'_>, voters: &Membership) -> bool {
+        let is_recent = |at: &Instant| cx.monotonic().since(*at) < cx.config().leader_lease();
+        voters.is_quorum(|id| id == cx.id() || self.contacts.get(&id).is_some_and(is_recent))
     }
 
     /// A follower about which gossip and the last entry of this leader disagree.

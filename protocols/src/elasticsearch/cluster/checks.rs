@@ -80,6 +80,7 @@ impl Checks {
         });
         if watch.open.is_some() {
             if self.conclude(io, peer, false) {
+                io.out.explain_wait(|| Some(waits::for_retries(config, self.is_master, peer)));
                 return true;
             }
             if !io.config().check_times(self.is_master).is_strict {

@@ -10,6 +10,7 @@ use crate::elasticsearch::message::{Alarm, Message, Vote};
 use crate::elasticsearch::mutants::IGNORE_VERSION;
 use crate::elasticsearch::roles::{eligible_nodes, is_eligible};
 use crate::elasticsearch::state::{ClusterState, Voter};
+use crate::elasticsearch::waits;
 use crate::vec_map::VecMap;
 
 /// What a node knows of elections, besides the term and the accepted state on its disk.
@@ -150,6 +151,18 @@ impl Coordination {
                 let voters = [&state.voters, &state.committed_voters].into_iter().find(lacks)?;
                 let has = |node| voters.iter().any(|voter| voter.node == node && is_found(voter));
                 Some(crate::kit::lack_of_voters(voters.iter().map(|it| it.node).collect(), has))
+            });
+        }
+        // If all eligible nodes are wiped, only the others still know the voters.
+        if !is_eligible(io.nodes(), io.me()) {
+            let nodes = io.nodes();
+            let voters = &io.disk.accepted.voters;
+            io.out.explain_wait(|| {
+                let erased = voters.iter().filter(|voter| Voter::of(nodes, voter.node) != **voter);
+                let erased: Vec<NodeId> = erased.map(|voter| voter.node).collect();
+                let is_lost = !voters.is_empty() && erased.len() * 2 >= voters.len();
+                let all = voters.iter().map(|voter| voter.node).collect();
+                is_lost.then(|| waits::lack_of_disks(all, erased))
             });
         }
         for node in eligible_nodes(io.nodes()) {

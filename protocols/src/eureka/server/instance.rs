@@ -33,7 +33,7 @@ impl Instance {
                 out.set_timer(Alarm::Heartbeat, interval);
                 self.transport.call_if_idle(cx, Call::Tell(self.action), out);
             }
-            Event::Admin(Admin::Stop) => {
+            Event::Admin(Admin::Stop | Admin::Leave) => {
                 out.emit(Fact::Registry(registry::Fact::Deregistering));
                 out.cancel_timer(Alarm::Heartbeat);
                 self.tell(cx, Action::Cancel, out);

@@ -66,7 +66,7 @@ impl Server {
         }
         let is_for_start = self.start.is_some() && (!serves_early || concerns_copy(&event));
         match event {
-            Event::Admin(Admin::Stop) => return out.halt(),
+            Event::Admin(Admin::Stop | Admin::Leave) => return out.halt(),
             event if is_for_start => self.copy_registry(cx, event, out),
             Event::Timer(alarm) => self.on_timer(cx, alarm, out),
             Event::Message { from, message } => self.on_message(cx, from, message, out),

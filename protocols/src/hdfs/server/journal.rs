@@ -6,7 +6,7 @@ use crate::hdfs::disk::{Change, Decision, Delta, Disk, Edit, Files, Segment};
 use crate::hdfs::facts::Fact;
 use crate::hdfs::message::{Call, Invocation, Message, Offer, Refusal, Return};
 use crate::hdfs::mutants::{ACCEPT_NOT_ATOMIC, EQUAL_EPOCH_ACCEPTED, JOURNAL_WITHOUT_SEGMENT_ID};
-use crate::hdfs::{Cx, Event, Out};
+use crate::hdfs::{Cx, Event, Out, waits};
 
 /// What a journal needs of its process.
 pub(super) trait Storage {
@@ -233,6 +233,9 @@ impl JournalNode {
     }
 
     pub(super) fn step(&mut self, cx: &Cx<'_>, event: Event, out: &mut Out) {
+        if matches!(event, Event::DiskFailed) {
+            out.explain(waits::failed_write);
+        }
         let Event::Received { link, message: Message::Call(invocation) } = event else { return };
         let serial = invocation.serial;
         // `checkFormatted`: an empty journal would deny the edits that it has acknowledged.

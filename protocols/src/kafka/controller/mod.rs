@@ -61,6 +61,11 @@ fn explain_if_offline(
     }
     let running = || topic.replicas(partition).iter().copied().filter(|id| is_running(*id));
     out.explain_wait(|| {
+        if let [only] = topic.replicas(partition)[..]
+            && running().next().is_none()
+        {
+            return Some(waits::sole_replica(partition, only));
+        }
         let members = state.members().chain(state.last_leader.filter(|_| state.elr.is_empty()));
         Some(waits::offline(partition, members.collect(), running().collect()))
     });

@@ -3,7 +3,7 @@
 use sim_engine::{Instant, NodeId, Operation};
 
 use super::Server;
-use crate::raft::state::Payload;
+use crate::raft::state::{Membership, Payload};
 
 impl Server {
     /// The leader of the current term, if known.
@@ -14,6 +14,17 @@ impl Server {
     /// The commit index.
     pub fn commit(&self) -> u64 {
         self.commit
+    }
+
+    /// The configuration in effect.
+    pub(crate) fn configuration(&self) -> &Membership {
+        &self.members
+    }
+
+    /// Returns true if a committed configuration without `server` is the latest one.
+    pub(crate) fn has_removed(&self, server: NodeId) -> bool {
+        let (index, latest) = self.configs.latest();
+        *index <= self.commit && !latest.is_member(server)
     }
 
     /// When the server last heard from a leader or granted a vote, on its own clock.

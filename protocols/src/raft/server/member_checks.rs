@@ -34,6 +34,11 @@ impl Server {
             {
                 Err("etcdserver: Peer URLs already exists")
             }
+            Admin::AddVoter { server } | Admin::AddLearner { server }
+                if self.has_old_log(cx, member(server)?) =>
+            {
+                Err("that server has the log of the old cluster; erase its disk first")
+            }
             Admin::AddVoter { .. } if is_strict && !self.may_grow() => Err(TOO_FEW_STARTED),
             Admin::AddVoter { .. } | Admin::AddLearner { .. }
                 if is_strict && !self.voters().all(|id| self.is_healthy(cx, id)) =>
@@ -81,6 +86,9 @@ impl Server {
         from: NodeId,
         message: &Message,
     ) -> bool {
+        if self.is_of_old_cluster(cx, from) {
+            return true;
+        }
         let (Message::RequestVote(request) | Message::PreVote(request)) = message else {
             return false;
         };

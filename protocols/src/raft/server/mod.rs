@@ -10,6 +10,7 @@ mod etcd;
 mod install;
 mod leader;
 mod member_checks;
+mod new_cluster;
 mod progress;
 mod reads;
 mod reconfigure;

@@ -163,6 +163,9 @@ impl Server {
         admin: &Admin,
         out: &mut Out,
     ) -> Result<(), &'static str> {
+        if admin.forces_new_cluster() {
+            return self.force_new_cluster(cx, out);
+        }
         if cx.config().etcd_server && matches!(self.role, Role::Leader(_)) {
             self.check_change(cx, admin)?;
         }

@@ -4,6 +4,7 @@
 //! the old configuration until the joint one is left.
 
 use std::fmt;
+use std::hash::{Hash, Hasher};
 
 use sim_engine::NodeId;
 
@@ -14,7 +15,7 @@ pub use crate::kit::quorum::{Tally, majority_index, tally as majority_tally};
 ///
 /// Invariants: every list is sorted and without duplicates; no server is both a voter and a
 /// learner.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Membership {
     voters: Vec<NodeId>,
     /// The voters of the old configuration; empty unless the configuration is joint.
@@ -24,6 +25,19 @@ pub struct Membership {
     learners_next: Vec<NodeId>,
     /// True if the leader leaves the joint configuration automatically once it is committed.
     auto_leave: bool,
+    /// True from `force-new-cluster` on.
+    is_forced: bool,
+}
+
+/// Without `force-new-cluster`, the digest of a run does not depend on `is_forced`.
+impl Hash for Membership {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        let Self { voters, outgoing, learners, learners_next, auto_leave, is_forced } = self;
+        (voters, outgoing, learners, learners_next, auto_leave).hash(state);
+        if *is_forced {
+            is_forced.hash(state);
+        }
+    }
 }
 
 /// A change of one member.
@@ -71,6 +85,16 @@ impl Membership {
             insert(&mut members.learners, id);
         }
         members
+    }
+
+    /// The configuration that `force-new-cluster` creates.
+    pub(in crate::raft) fn forced(survivor: NodeId) -> Self {
+        Self { is_forced: true, ..Self::new([survivor], []) }
+    }
+
+    /// Returns true if `force-new-cluster` has created this configuration or an earlier one.
+    pub(in crate::raft) const fn is_forced(&self) -> bool {
+        self.is_forced
     }
 
     /// The voters; of a joint configuration, those of the new one.

@@ -72,8 +72,8 @@ pub enum ClusterFact {
         weight = if *has_slots { 93 } else { 55 },
         topics = FAILURES,
         mark = Mark::Majority,
-        caption = "{agree} of {masters} masters suspect {peer}: {node} marks it FAIL and sends \
-                   this to all nodes."
+        caption = "{agree} of {masters} masters suspect {peer}: {node} marks it FAIL, and has to \
+                   tell all nodes."
     )]
     #[fact(means = Meaning::DeclaresFailed { peer: *peer, reporters: reporters.clone() })]
     Fail {

@@ -56,7 +56,11 @@ pub(super) const UNVERIFIED_KEYS: Mutant = Mutant("unverified-keys");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
-    bug(SILENT_REPLICA, "a replica that marks FAIL does not broadcast it", &["fail-is-broadcast"]),
+    bug(
+        SILENT_REPLICA,
+        "a replica that marks FAIL does not broadcast it, as in older Redis Clusters",
+        &["fail-is-broadcast"],
+    ),
     bug(
         NO_PFAIL_IN_GOSSIP,
         "gossip contains a suspected node only if it is drawn",

@@ -10,7 +10,7 @@ use crate::redis::message::Message;
 use crate::redis::mutants::{IGNORE_LAG, KEEP_ID, LAG_FROM_PING, REPLICA_PINGS};
 use crate::redis::roles::Timer;
 use crate::redis::state::{Entry, ReplicaState};
-use crate::redis::{Cx, Out};
+use crate::redis::{Cx, Out, waits};
 
 const PERIOD: Duration = Duration::secs(1);
 
@@ -69,6 +69,8 @@ impl Server {
         } else if has_timed_out && master.received.is_none() {
             if master.is_up() {
                 out.emit(Fact::MasterTimeout { master: master.node });
+            } else {
+                out.explain_wait(|| waits::lack_of_link(cx.config(), master.node));
             }
             self.drop_master(cx, out);
         }

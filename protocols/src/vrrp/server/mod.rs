@@ -70,6 +70,9 @@ impl Host {
             }
             Admin::Kill => {
                 self.has_leftover_address = self.has_address();
+                if self.has_leftover_address {
+                    out.explain(|| waits::leftover(cx.id()));
+                }
                 self.daemon = None;
                 Daemon::cancel_timers(out);
             }

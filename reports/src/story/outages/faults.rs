@@ -1,9 +1,10 @@
 //! The faults that can hold up a message, a timer or a sync.
 
-use sim_engine::{FaultView, Instant, Meaning, NodeId, NodePart};
+use sim_engine::{Detail, EventKind, FaultView, Instant, Meaning, NodeId, NodePart, TraceEvent};
 
+use super::Part;
 use super::reason::{Kind, Reason};
-use crate::story::Scene;
+use crate::story::{Scene, Window};
 
 /// A message on the way to the end of an outage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,6 +33,11 @@ pub(super) struct Hindrance<'a> {
 enum What<'a> {
     Down(NodeId),
     Fault(&'a FaultView, &'a [Meaning]),
+    /// A step `drop`. Only on connections does it delay other messages.
+    Drop {
+        meanings: &'a [Meaning],
+        has_connections: bool,
+    },
 }
 
 pub(super) fn all<'a>(scene: &Scene<'a>) -> Vec<Hindrance<'a>> {
@@ -53,7 +59,65 @@ pub(super) fn all<'a>(scene: &Scene<'a>) -> Vec<Hindrance<'a>> {
             what: What::Fault(fault.view, scene.trace.meanings(began)),
         })
     });
-    downs.chain(faults).collect()
+    let drops = scene.events().filter_map(|step| of_drop(scene, step));
+    downs.chain(faults).chain(drops).collect()
+}
+
+/// A step that drops messages does so until another one delivers them.
+fn of_drop<'a>(scene: &Scene<'a>, step: &'a TraceEvent) -> Option<Hindrance<'a>> {
+    let EventKind::Step { .. } = step.what else { return None };
+    let meanings = scene.trace.meanings(step);
+    let clause = meanings.iter().find_map(|meaning| match meaning {
+        Meaning::Fault { begins, .. } => Some(begins.clone()),
+        _ => None,
+    })?;
+    let later = || scene.events_between(step.at, Instant::NEVER).filter(|it| it.id > step.id);
+    let end =
+        later().find(|it| matches!(&it.what, EventKind::Step { did, .. } if did == "deliver"));
+    let has_connections =
+        later().any(|it| matches!(it.what, EventKind::Sent { link: Some(_), .. }));
+    meanings.iter().any(|meaning| matches!(meaning, Meaning::HoldsUp { .. })).then(|| Hindrance {
+        from: step.at,
+        to: end.map_or(Instant::NEVER, |end| end.at),
+        reason: Reason::captioned(scene, Kind::Fault, NodeId::new(0), clause),
+        what: What::Drop { meanings, has_connections },
+    })
+}
+
+/// Gives a lack to a step that drops messages between its node and the missing ones, if no other
+/// fault keeps most of those away.
+pub(super) fn blame_drop(faults: &[Hindrance<'_>], part: Part) -> Vec<Part> {
+    let Some(dropped) = drop_behind(faults, &part) else { return vec![part] };
+    part.around(dropped)
+}
+
+fn drop_behind(faults: &[Hindrance<'_>], part: &Part) -> Option<Part> {
+    let (node, lack) =
+        part.reason.caption.as_ref().filter(|_| part.reason.kind == Kind::Blocked)?;
+    let needed = lack.values.iter().find_map(|(_, value)| match value {
+        Detail::Nodes(nodes) => Some(nodes),
+        _ => None,
+    })?;
+    let active = || faults.iter().filter(|fault| fault.overlaps(part.span.from, part.span.to));
+    let hops = needed.iter().map(|to| Hop { from: *node, to: *to });
+    let is_open = |hop: &Hop| !active().any(|fault| fault.stops(*hop) || fault.stops(hop.back()));
+    let open: Vec<Hop> = hops.filter(is_open).collect();
+    let step = active().find(|fault| {
+        let spared = open.iter().filter(|hop| !fault.drops(**hop) && !fault.drops(hop.back()));
+        2 * open.len() > needed.len() && 2 * spared.count() <= needed.len()
+    })?;
+    let span = Window { from: step.from.max(part.span.from), to: step.to.min(part.span.to) };
+    Some(Part { span, reason: step.reason.clone() })
+}
+
+fn holds_up(meanings: &[Meaning], hop: Hop) -> bool {
+    let has = |nodes: &Option<Vec<NodeId>>, node: NodeId| {
+        nodes.as_ref().is_none_or(|nodes| nodes.contains(&node))
+    };
+    meanings.iter().any(|meaning| match meaning {
+        Meaning::HoldsUp { from, to } => has(from, hop.from) && has(to, hop.to),
+        _ => false,
+    })
 }
 
 impl Hindrance<'_> {
@@ -80,19 +144,22 @@ impl Hindrance<'_> {
             What::Fault(cut @ FaultView::Cut { .. }, _) => cut.cuts(from, to),
             What::Fault(..) => self.affects(to, NodePart::Pause),
             What::Down(node) => node == to,
+            What::Drop { .. } => false,
         }
     }
 
     /// Returns `true` if a message on this way can be late or lost.
     pub(super) fn may_delay(&self, hop: Hop) -> bool {
-        let What::Fault(_, meanings) = self.what else { return false };
-        let has = |nodes: &Option<Vec<NodeId>>, node: NodeId| {
-            nodes.as_ref().is_none_or(|nodes| nodes.contains(&node))
-        };
-        let is_on_link = |meaning: &Meaning| match meaning {
-            Meaning::HoldsUp { from, to } => has(from, hop.from) && has(to, hop.to),
-            _ => false,
-        };
-        meanings.iter().any(is_on_link) || self.affects(hop.to, NodePart::Processor)
+        match self.what {
+            What::Fault(_, meanings) => {
+                holds_up(meanings, hop) || self.affects(hop.to, NodePart::Processor)
+            }
+            What::Drop { has_connections, .. } => has_connections && self.drops(hop),
+            What::Down(_) => false,
+        }
+    }
+
+    fn drops(&self, hop: Hop) -> bool {
+        matches!(self.what, What::Drop { meanings, .. } if holds_up(meanings, hop))
     }
 }

@@ -148,7 +148,9 @@ pub enum ActionFile {
     /// Holds matching messages that are sent from now on, until a step `release` or the change in
     /// `until`.
     Hold(ChooseFile),
-    /// Drops matching messages that are sent from now on.
+    /// Drops matching messages that are sent from now on. A connection repeats a dropped message,
+    /// and its later messages of all kinds wait behind that one until it passes, or until the
+    /// connection closes.
     Drop(ChooseFile),
     /// Delivers matching messages that are sent from now on without a delay.
     Deliver(ChooseFile),

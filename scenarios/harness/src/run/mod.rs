@@ -8,6 +8,7 @@ mod command_nodes;
 mod custom;
 mod entry;
 mod experiments;
+mod filters;
 mod incident;
 mod judge;
 mod kills;

@@ -270,6 +270,10 @@ pub(crate) fn run_with_deviations(
     unmet.extend(deviations.iter().map(|deviation| deviation.why.clone()));
     if matches!(recording, Recording::Everything) {
         prepared.figure.declare_outage(&mut trace);
+        // A figure says itself which messages matter.
+        if prepared.value.get("figure").is_none_or(Value::is_null) {
+            prepared.runner.declare_filters(&mut trace);
+        }
     }
     // The lesson is about the expected run.
     if unmet.is_empty() && matches!(recording, Recording::Everything) {

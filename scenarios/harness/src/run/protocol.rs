@@ -81,6 +81,8 @@ pub(crate) trait Runner: std::fmt::Debug {
     fn drawn(&self, seed: u64) -> Drawn;
     /// The faults of a run, under the names of `chaos.kinds`.
     fn faults(&self, outcome: &Outcome) -> Vec<FaultCount>;
+    /// Describes the steps `drop` and `hold` in a trace.
+    fn declare_filters(&self, trace: &mut Trace);
     /// The indexes of the steps of the file that inject or end a fault.
     fn fault_steps(&self) -> Vec<usize>;
     /// Runs with one change.

@@ -187,6 +187,10 @@ impl<P: Protocol> Runner for Typed<P> {
         Some(self.engine.branch.as_ref()?(spec))
     }
 
+    fn declare_filters(&self, trace: &mut Trace) {
+        super::filters::declare(&self.steps, trace);
+    }
+
     fn fault_steps(&self) -> Vec<usize> {
         let is_fault = |index: &usize| match &self.steps[*index].action {
             Action::Fault(fault) => !matches!(fault, Fault::Recover(_)),

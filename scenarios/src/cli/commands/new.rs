@@ -8,13 +8,13 @@ use partitura::output::command::quoted;
 
 use crate::cli::answer::{Answer, io_problem};
 use crate::cli::files::Drafts;
-use crate::cli::glossary;
 use crate::cli::program::localize;
+use crate::cli::{glossary, index};
 use crate::family::TEMPLATES;
 
 #[derive(Debug, Args)]
 pub(crate) struct NewArguments {
-    /// Protocol of the scenario, such as `raft` or `redis-sentinel`
+    /// Protocol of the scenario, such as `raft` or `redis-sentinel`, or a term such as `keepalived`
     #[arg(value_name = "PROTOCOL")]
     protocol: String,
     /// File to create, or `-` for stdout [default: my-PROTOCOL.json]
@@ -47,10 +47,21 @@ fn template(name: &str) -> Result<(&'static str, &'static str), Problem> {
     let mut names = glossary::aliases(name);
     names.push(&lower);
     let found = TEMPLATES.iter().find(|(protocol, _)| names.contains(protocol));
-    found.copied().ok_or_else(|| {
+    found.copied().or_else(|| template_of_term(name)).ok_or_else(|| {
         let known = || TEMPLATES.iter().map(|(protocol, _)| *protocol);
         let all = || format!("there is one for {}", known().collect::<Vec<_>>().join(", "));
         let hint = suggest(name, known()).unwrap_or_else(all);
         Problem::new(format!("there is no first scenario for `{name}`")).hint(hint)
     })
+}
+
+/// For a word of the glossary, the protocol of the first scenario that `list` finds. Other words
+/// are refused, since a part of some title says little about the protocol.
+fn template_of_term(word: &str) -> Option<(&'static str, &'static str)> {
+    if glossary::related(word).is_empty() {
+        return None;
+    }
+    let found = index::search(&[word.to_owned()], None).ok()?;
+    let wanted = found.first()?.protocols.first()?;
+    TEMPLATES.iter().copied().find(|(protocol, _)| *protocol == wanted.as_str())
 }

@@ -10,7 +10,7 @@ use sim_engine::{
 };
 
 use self::attempts::Repeats;
-use super::faults::{Hindrance, Hop};
+use super::faults::{Hindrance, Hop, blame_drop};
 use super::landmarks::{Landmarks, ended_rule};
 use super::reason::{Kind, Reason};
 use super::{Part, endless, majority, standstill};
@@ -147,6 +147,8 @@ impl<'s, 'a> Walk<'s, 'a> {
         };
         let resolved = parts.into_iter().flat_map(resolve);
         let mut parts: Vec<Part> = resolved.flat_map(|part| majority::split(&self, part)).collect();
+        let faults = &self.landmarks.hindrances;
+        parts = parts.into_iter().flat_map(|part| blame_drop(faults, part)).collect();
         if !self.has_ended {
             parts = parts.into_iter().flat_map(|part| endless::correct(&self, part)).collect();
         }
