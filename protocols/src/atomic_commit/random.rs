@@ -44,8 +44,8 @@ pub(super) const SETTINGS_3: &[Setting] = &with(&[
     Setting::one_of("abort_quorum", &["1", "2", "3"]),
 ]);
 
-const fn with(own: &[Setting; 7]) -> [Setting; 17] {
-    let mut all = [COMMON[0]; 17];
+const fn with(own: &[Setting; 7]) -> [Setting; 18] {
+    let mut all = [COMMON[0]; 18];
     let mut n = 0;
     while n < all.len() {
         all[n] = if n < own.len() { own[n] } else { COMMON[n - own.len()] };

@@ -71,6 +71,10 @@ pub struct ConsulConfig {
     /// Whether a server campaigns only if it could win. Consul 1.7 has no PreVote.
     #[setting(default = false, random("false", "true"))]
     pub pre_vote: bool,
+    /// The longest backoff of a leader from a follower that refuses connections. In Consul it is a
+    /// constant.
+    #[setting(default = 10240ms, range = PERIOD, random("40ms", "400ms"))]
+    pub backoff_max: Duration,
 }
 
 impl ConsulConfig {

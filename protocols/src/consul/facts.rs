@@ -57,4 +57,7 @@ pub enum Fact {
     /// A server has ended `leave` without its removal.
     #[fact(weight = 84, caption = "No leader has removed {node}. It exits, but remains a voter.")]
     LeftAsVoter,
+    /// A follower has refused a connection of its leader.
+    #[fact(weight = 60, caption = "{node} cannot connect to {follower}, and calls it less often.")]
+    BackingOff { follower: NodeId },
 }

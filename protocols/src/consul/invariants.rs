@@ -238,7 +238,10 @@ impl Registry for Agent {
         }
         // Followers refuse their votes until their own timers have ended.
         let refusals = config.election_timeout.times(3);
-        let election = refusals
+        // A restarted follower deposes the leader only when that calls it again.
+        let backoff = config.backoff_max + config.raft().heartbeat_interval.times(3);
+        let election = backoff
+            + refusals
             + Raft::recovery_time(&config.raft(), &converted(node_list, in_raft), link, disk)?;
         let members = converted(node_list, |_| crate::gossip::Role::Server {});
         let detection =

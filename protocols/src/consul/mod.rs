@@ -12,7 +12,7 @@
 //! Checks of a service, blocking queries, agent caches, the key-value store, sessions, Autopilot
 //! and federation. News of members travels only with probes, and there is no Lifeguard. Agents go
 //! on probing dead members, where Serf reconnects every 30 s, so they find each other sooner after
-//! a partition. Raft sends datagrams, without a backoff for a follower that has failed.
+//! a partition. Raft sends datagrams, so TCP does not delay its first call after a cut.
 
 #![expect(unnameable_types, reason = "messages and facts are no part of the API")]
 

@@ -53,6 +53,10 @@ impl<C: Data> Pool<C> {
         Self(VecMap::new())
     }
 
+    pub(super) fn has_connection(&self, server: NodeId) -> bool {
+        self.0.contains_key(&server)
+    }
+
     pub(super) fn call(&mut self, cx: &Cx<'_>, server: NodeId, rpc: Rpc, call: C, out: &mut Out) {
         let Some(connection) = self.0.get_mut(&server) else {
             out.dial(server, ());

@@ -52,7 +52,7 @@ pub struct ElasticsearchConfig {
     #[setting(default = 1s, positive, random("50ms", "1s"))]
     #[spelling("discovery.find_peers_interval", Millis)]
     pub(super) find_peers_interval: Duration,
-    /// Time until an attempt to connect to a node has failed.
+    /// Time until an attempt to connect to a node has failed. With `zen`, only that of a ping.
     #[setting(default = 3s, positive, random("150ms", "3s"))]
     #[spelling("discovery.probe.connect_timeout", Millis)]
     pub(super) connect_timeout: Duration,
@@ -111,6 +111,11 @@ pub struct ElasticsearchConfig {
     #[setting(default = 3, range = 1..=RETRIES_MAX, random("1", "3"))]
     #[spelling("discovery.zen.fd.ping_retries", Number)]
     pub(super) fd_ping_retries: u16,
+    /// With `zen`, the time until an attempt to connect for anything but a ping has failed.
+    #[setting(default = 30s, positive, random("150ms", "3s"))]
+    #[spelling("transport.connect_timeout", Millis)]
+    #[spelling("transport.tcp.connect_timeout", Millis)]
+    pub(super) transport_connect_timeout: Duration,
     /// The number of shards of the index.
     #[setting(default = 1, range = 1..=SHARDS_MAX, random("1", "3", "5"))]
     #[spelling("index.number_of_shards", Number)]
@@ -306,6 +311,15 @@ impl ElasticsearchConfig {
         } else {
             let retries = self.leader_check_retry_count;
             times(self.leader_check_interval, self.leader_check_timeout, retries)
+        }
+    }
+
+    /// From version 7.2 on, a master does not wait for a new connection to a member.
+    pub(super) fn dial_timeout(&self, is_ping: bool) -> Duration {
+        if self.is_zen() && !is_ping {
+            self.transport_connect_timeout
+        } else {
+            self.connect_timeout
         }
     }
 

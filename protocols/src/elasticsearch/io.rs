@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use sim_engine::{Durable, LinkId, Mutant, NodeId, Ticket};
+use sim_engine::{Durable, Instant, LinkId, Mutant, NodeId, Ticket};
 
 use super::config::ElasticsearchConfig;
 use super::disk::{Change, Disk};
@@ -34,9 +34,22 @@ struct Held {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Link {
-    /// With the messages that wait for it.
-    Dialing(Vec<Message>),
+    Dialing(Dial),
     Up,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Dial {
+    began: Instant,
+    /// Real pings have connections of their own. Here the last use decides the timeout.
+    is_for_ping: bool,
+    waiting: Vec<Message>,
+}
+
+impl Transport {
+    pub(super) fn dials_for_ping(&self, peer: NodeId) -> bool {
+        matches!(self.links.get(&peer), Some(Link::Dialing(dial)) if dial.is_for_ping)
+    }
 }
 
 /// What one part of a node has for the others. It is processed within the step.
@@ -139,9 +152,9 @@ impl<'c> Io<'_, 'c> {
         if to == self.me() {
             return self.notices.push_back(Notice::Local(message));
         }
-        self.connect(to);
+        self.dial(to, matches!(message, Message::Ping));
         match self.transport.links.get_mut(&to) {
-            Some(Link::Dialing(waiting)) => waiting.push(message),
+            Some(Link::Dialing(dial)) => dial.waiting.push(message),
             _ => self.out.transmit(LinkId::dialed(to, ()), message),
         }
     }
@@ -162,17 +175,34 @@ impl<'c> Io<'_, 'c> {
     }
 
     pub(super) fn connect(&mut self, to: NodeId) {
-        if to != self.me() && !self.transport.links.contains_key(&to) {
-            self.transport.links.insert(to, Link::Dialing(Vec::new()));
-            self.out.dial(to, ());
-            self.out.set_timer(Alarm::Connect(to.number()), self.config().connect_timeout);
+        if to != self.me() {
+            self.dial(to, false);
+        }
+    }
+
+    fn dial(&mut self, to: NodeId, is_for_ping: bool) {
+        let config = self.config();
+        let alarm = Alarm::Connect(to.number());
+        match self.transport.links.get_mut(&to) {
+            None => {
+                let dial = Dial { began: self.cx.monotonic(), is_for_ping, waiting: Vec::new() };
+                self.transport.links.insert(to, Link::Dialing(dial));
+                self.out.dial(to, ());
+                self.out.set_timer(alarm, config.dial_timeout(is_for_ping));
+            }
+            Some(Link::Dialing(dial)) if config.is_zen() && dial.is_for_ping != is_for_ping => {
+                dial.is_for_ping = is_for_ping;
+                let deadline = dial.began + config.dial_timeout(is_for_ping);
+                self.out.set_timer(alarm, deadline.since(self.cx.monotonic()));
+            }
+            Some(_) => {}
         }
     }
 
     pub(super) fn on_link_up(&mut self, peer: NodeId) {
         self.out.cancel_timer(Alarm::Connect(peer.number()));
-        if let Some(Link::Dialing(waiting)) = self.transport.links.insert(peer, Link::Up) {
-            for message in waiting {
+        if let Some(Link::Dialing(dial)) = self.transport.links.insert(peer, Link::Up) {
+            for message in dial.waiting {
                 self.out.transmit(LinkId::dialed(peer, ()), message);
             }
         }

@@ -156,7 +156,7 @@ impl Service for Server {
     }
 
     fn wait(&self, cx: &Cx<'_, Self>, alarm: Alarm) -> Option<sim_engine::Wait> {
-        super::waits::of_alarm(cx.config(), alarm)
+        super::waits::of_alarm(cx.config(), &self.transport, alarm)
     }
 
     fn standing(&self) -> Standing {

@@ -5,14 +5,23 @@
 use sim_engine::{NodeId, Wait, WaitKind};
 
 use super::config::ElasticsearchConfig;
+use super::io::Transport;
 use super::message::Alarm;
 use super::routing::ShardId;
 use crate::kit::{caption, wait_for_connection};
 
 /// The checks have [`for_check`].
-pub(super) fn of_alarm(config: &ElasticsearchConfig, alarm: Alarm) -> Option<Wait> {
+pub(super) fn of_alarm(
+    config: &ElasticsearchConfig,
+    transport: &Transport,
+    alarm: Alarm,
+) -> Option<Wait> {
     let deadline = |what| Wait::new(WaitKind::Deadline, what);
     Some(match alarm {
+        Alarm::Connect(peer) if config.is_zen() && !transport.dials_for_ping(NodeId::new(peer)) => {
+            wait_for_connection(NodeId::new(peer))
+                .by_time("transport.connect_timeout", config.transport_connect_timeout)
+        }
         Alarm::Connect(peer) => wait_for_connection(NodeId::new(peer))
             .by_time("discovery.probe.connect_timeout", config.connect_timeout),
         Alarm::FindPeers | Alarm::Election if config.is_zen() => {

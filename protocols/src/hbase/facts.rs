@@ -80,4 +80,10 @@ pub enum Fact {
     /// A fact of ZooKeeper.
     #[fact(name = "zookeeper-log", details = log_details(it))]
     Zookeeper(zab::Fact),
+    /// HDFS could not store an append, and the server tries a new file.
+    #[fact(weight = 86, caption = "{node} cannot write to HDFS, and tries to roll its WAL.")]
+    AppendFailed,
+    /// HDFS could not store a new WAL file: `IOE in log roller`.
+    #[fact(weight = 88, caption = "{node} cannot roll: HDFS stores no new WAL file. It aborts.")]
+    RollFailed,
 }

@@ -119,4 +119,7 @@ pub enum Return {
     /// The files of a region.
     #[message(label = "files", bytes = message_bytes(32, recovered.len(), 64))]
     Files { flushed: Box<Contents>, recovered: Vec<Edit> },
+    /// HDFS could not store a new WAL file, an append or a flush.
+    #[message(label = "write failed")]
+    Failed,
 }

@@ -73,6 +73,7 @@ pub struct KafkaConfig {
     /// Time until a client gives up. Default: 120 s, or `request_timeout` if that is longer.
     #[setting(range = TIMES, random("600ms", "3s"))]
     #[spelling("delivery.timeout.ms", Millis)]
+    #[spelling("message.timeout.ms", Millis)]
     delivery_timeout: Option<Duration>,
     /// The pause of a client after an error. It doubles with each further one.
     #[setting(default = 100ms, range = TIMES, random("20ms", "100ms"))]

@@ -59,7 +59,7 @@ pub enum Message {
     /// A snapshot of this position follows.
     #[message(label = "FULLRESYNC", bytes = 60)]
     FullResync(Position),
-    /// The server cannot synchronize replicas now: `NOMASTERLINK` or `LOADING`.
+    /// The server cannot synchronize replicas now, for another reason than `Loading`.
     #[message(label = "NOMASTERLINK")]
     TryLater,
     /// A snapshot.
@@ -127,6 +127,9 @@ pub enum Message {
     /// A replica begins a manual failover.
     #[message(label = "MFSTART", bytes = HEADER_BYTES)]
     MfStart,
+    /// The server cannot synchronize replicas while it loads its data.
+    #[message(label = "LOADING")]
+    Loading,
 }
 
 impl Message {

@@ -11,6 +11,7 @@ pub(super) enum Obstacle {
     FewReplicas,
     StaleData,
     FailedSnapshot,
+    Loading,
     FullBuffer,
     NoQuorum,
     StillWaiting,
@@ -24,12 +25,13 @@ pub(super) enum Obstacle {
 }
 
 impl Obstacle {
-    /// The rule behind an error reply, if an option decides it.
+    /// The rule behind an error reply, if it explains an outage.
     pub(super) const fn of(refusal: Refusal) -> Option<Self> {
         match refusal {
             Refusal::NoReplicas => Some(Self::FewReplicas),
             Refusal::MasterDown => Some(Self::StaleData),
             Refusal::SnapshotFailed => Some(Self::FailedSnapshot),
+            Refusal::Loading => Some(Self::Loading),
             _ => None,
         }
     }
@@ -46,6 +48,7 @@ impl Obstacle {
             }
             Self::StaleData => "a replica without its master refuses reads",
             Self::FailedSnapshot => "a server that cannot save a snapshot refuses writes",
+            Self::Loading => "a server refuses commands with LOADING while it loads its data",
             Self::FullBuffer => "a master drops a replica for which it has buffered too much",
             Self::NoQuorum => "no failover starts until a quorum of Sentinels sees the master down",
             Self::StillWaiting => {
@@ -76,6 +79,7 @@ impl Obstacle {
             ),
             Self::StaleData => "replica-serve-stale-data no".to_owned(),
             Self::FailedSnapshot => "stop-writes-on-bgsave-error yes".to_owned(),
+            Self::Loading => String::new(),
             Self::FullBuffer => format!(
                 "client-output-buffer-limit replica {} {} {}",
                 config.replica_output_buffer_limit,

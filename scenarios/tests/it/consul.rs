@@ -122,6 +122,17 @@ fn a_follower_that_returns_has_missed_an_entry_and_cannot_win() {
 }
 
 #[test]
+fn a_restarted_follower_deposes_a_leader_that_has_backed_off() {
+    // The leader calls n2 about 21 s and 32 s after its last reply.
+    let steps = [kill("10s", &["n2"]), json!({"at": "35s", "do": {"restart": {"node": "n2"}}})];
+    let depositions = |config| times(&run(&config, &steps, 1), "leadership-lost");
+    let all = depositions(json!({"raft_multiplier": 1}));
+    assert!((41_000..42_500).contains(&all[0]), "{all:?}");
+    assert!(depositions(json!({"raft_multiplier": 1, "backoff_max": "500ms"})).is_empty());
+    assert!(depositions(json!({"raft_multiplier": 1, "pre_vote": true})).is_empty());
+}
+
+#[test]
 fn a_lookup_fails_when_its_leader_steps_down() {
     // The first lookup moves the agent on to n1.
     let steps = [kill("5s", &["n3"]), read("6s"), kill("10s", &["n2"]), read("10100ms")];
@@ -204,6 +215,14 @@ fn consul_recordings_of_every_case_with_three_servers_conform() {
         let (code, out) = conform(&recording(case));
         assert_eq!(code, 0, "{case}: {out}");
     }
+}
+
+/// The follower's own timeout is later than in the runs: the start of its process is not modeled.
+#[test]
+fn a_restart_deposes_the_leader_at_the_recorded_time() {
+    let (_, out) = conform(&recording("restart-follower-n3-1"));
+    assert!(out.contains("leadership-lost after restart"), "{out}");
+    assert!(!out.contains("✕ leadership-"), "{out}");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 mod voters;
 
 use sim_engine::embed::Embedding;
-use sim_engine::{Duration, Instant, Never, NodeId, Operation, Standing, Wait};
+use sim_engine::{Disconnection, Duration, Instant, Never, NodeId, Operation, Standing, Wait};
 
 use super::elections::{ELECTION, Elections, refuse_vote};
 use super::forwarder::{FORWARD, Forwarder, HOLD};
@@ -19,7 +19,7 @@ use crate::consul::state::{Catalog, Change, server_health};
 use crate::consul::{Consul, ConsulNode, Cx, Event, Out};
 use crate::embedded::Embedded;
 use crate::hosted::share;
-use crate::kit::{ReplicatedService, by_setting};
+use crate::kit::{ReplicatedService, ServiceNode, by_setting};
 use crate::raft::{self, RaftNode, RaftRole};
 use crate::registry::{Admin, Consistency, RegistryRole, announce};
 
@@ -149,7 +149,7 @@ impl Server {
                         return self.step_down(cx, out);
                     }
                     if term == leadership.term {
-                        leadership.contacts.insert(from, cx.monotonic());
+                        leadership.on_reply(cx, from);
                     }
                 }
                 RaftEvent::Message { from, message }
@@ -157,6 +157,18 @@ impl Server {
             Event::Started => {
                 self.elections.start(cx, out);
                 RaftEvent::Started
+            }
+            Event::Timer(Timer::Raft(raft::Alarm::Heartbeat)) => {
+                self.back_off(cx, out);
+                RaftEvent::Timer(raft::Alarm::Heartbeat)
+            }
+            Event::LinkDown { link, why: Disconnection::Refused }
+                if !self.forwarder.has_connection(link.peer) =>
+            {
+                if let Some(leadership) = &mut self.leadership {
+                    leadership.on_refused(cx, link.peer, out);
+                }
+                return;
             }
             Event::Timer(Timer::Raft(alarm)) => RaftEvent::Timer(alarm),
             Event::Synced(ticket) => RaftEvent::Synced(ticket),
@@ -166,6 +178,15 @@ impl Server {
         self.step_raft(cx, for_raft, out);
         self.notice_leader(cx, members, out);
         self.exit_if_removed(cx, out);
+    }
+
+    fn back_off(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        if let Some(leadership) = &mut self.leadership
+            && let ServiceNode::Server(raft) = &mut self.raft.node
+        {
+            leadership.dial_silent_followers(cx, raft.configuration(), &self.forwarder, out);
+            raft.mute(leadership.skipped_followers(cx));
+        }
     }
 
     /// `getLeader`: a server does not call a leader that gossip has found dead.

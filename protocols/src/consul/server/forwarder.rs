@@ -50,6 +50,10 @@ impl Forwarder {
         self.held.push(call);
     }
 
+    pub(super) fn has_connection(&self, server: NodeId) -> bool {
+        self.pool.has_connection(server)
+    }
+
     /// True if calls are held, and only a leader or their deadline will release them.
     pub(super) const fn awaits_leader(&self) -> bool {
         !self.held.is_empty() && !self.is_release_due

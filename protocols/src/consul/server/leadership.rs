@@ -2,6 +2,9 @@
 
 use sim_engine::{Instant, LinkId, NodeId};
 
+use super::backoff::Backoff;
+use super::forwarder::Forwarder;
+use crate::consul::facts::Fact;
 use crate::consul::message::{Message, Return, Rpc};
 use crate::consul::serf::Serf;
 use crate::consul::{Cx, Out};
@@ -35,7 +38,9 @@ pub(super) struct Leadership {
     /// Whether its last entry about a node says critical.
     pub(super) marked: VecMap<NodeId, bool>,
     /// The last reply of each follower.
-    pub(super) contacts: VecMap<NodeId, Instant>,
+    contacts: VecMap<NodeId, Instant>,
+    /// The followers that it has dialed since their last reply; with a backoff if they refused.
+    silent: VecMap<NodeId, Option<Backoff>>,
 }
 
 impl Leadership {
@@ -48,7 +53,55 @@ impl Leadership {
             lookups: VecMap::new(),
             marked: VecMap::new(),
             contacts,
+            silent: VecMap::new(),
         }
+    }
+
+    pub(super) fn on_reply(&mut self, cx: &Cx<'_>, follower: NodeId) {
+        self.contacts.insert(follower, cx.monotonic());
+        self.silent.remove(&follower);
+    }
+
+    /// Raft sends datagrams, so only a connection shows that the process of a follower has ended.
+    pub(super) fn dial_silent_followers(
+        &mut self,
+        cx: &Cx<'_>,
+        voters: &Membership,
+        calls: &Forwarder,
+        out: &mut Out,
+    ) {
+        for (&follower, &contact) in self.contacts.iter() {
+            // The end of an existing connection leads here, too.
+            if cx.monotonic().since(contact) >= cx.config().leader_lease()
+                && !self.silent.contains_key(&follower)
+                && !calls.has_connection(follower)
+                && voters.is_voter(follower)
+                && self.has_lease(cx, voters)
+            {
+                self.silent.insert(follower, None);
+                out.dial(follower, ());
+            }
+        }
+    }
+
+    pub(super) fn on_refused(&mut self, cx: &mut Cx<'_>, follower: NodeId, out: &mut Out) {
+        if let Some(backoff) = self.silent.get_mut(&follower)
+            && let Some(&contact) = self.contacts.get(&follower)
+        {
+            *backoff = Some(Backoff::new(cx, contact));
+            out.emit_now(Fact::BackingOff { follower });
+        }
+    }
+
+    /// Returns the followers that get no message until the next heartbeat.
+    pub(super) fn skipped_followers(&mut self, cx: &mut Cx<'_>) -> Vec<NodeId> {
+        let mut skipped = Vec::new();
+        for (&follower, backoff) in self.silent.iter_mut() {
+            if backoff.as_mut().is_some_and(|backoff| !backoff.take_due_calls(cx)) {
+                skipped.push(follower);
+            }
+        }
+        skipped
     }
 
     /// The lease is half an election timeout. So unless the leader pauses, it resigns before its

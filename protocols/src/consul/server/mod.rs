@@ -1,5 +1,6 @@
 //! The agent of a server or of an instance.
 
+mod backoff;
 mod catalog;
 mod elections;
 mod forwarder;

@@ -26,9 +26,10 @@ fn replies(config: &ElasticsearchConfig, nodes: &Nodes, delays: Delays) -> Repli
     let timeout = |what, rounds, limit| Timeout::new(what, round.times(rounds), limit, reason);
     let of_followers = config.check_times(true);
     let of_master = config.check_times(false);
+    let of_members = config.dial_timeout(false);
     let mut timeouts = vec![
         timeout("a check", 3, of_followers.timeout.min(of_master.timeout)),
-        timeout("a connection", 2, config.connect_timeout),
+        timeout("a connection", 2, config.connect_timeout.min(of_members)),
         timeout("a publication", 4, config.publish_timeout),
         Timeout::of_operation(round.times(4), config.client_times()),
     ];
@@ -46,8 +47,8 @@ fn replies(config: &ElasticsearchConfig, nodes: &Nodes, delays: Delays) -> Repli
     };
     // A state takes three round trips. Each node can need one to join, and a shard six to be green.
     let publications = round.times(3 * (6 + to_u64(servers(nodes).count())));
-    let cluster =
-        detection(of_followers).max(detection(of_master)) + config.connect_timeout + election;
+    let connection = config.connect_timeout.max(of_members);
+    let cluster = detection(of_followers).max(detection(of_master)) + connection + election;
     let shards = config.publish_timeout + publications;
     let wait = cluster + shards + settling_time(config, delays) + config.client_retry.times(2);
     Replies::new(timeouts, wait)

@@ -1,4 +1,4 @@
-//! The process of a master or a RegionServer: how it starts, and the three reasons to abort.
+//! The process of a master or a RegionServer: how it starts, and the four reasons to abort.
 
 use super::master::Master;
 use super::region_server::RegionServer;
@@ -91,6 +91,8 @@ impl Daemon {
                 out.set_timer(RESTART, cx.config().restart_delay);
             }
             Input::Returned(Call::CreateWal, Return::Refused) => self.abort(Fact::RollRefused, out),
+            // `AbstractWALRoller.run`.
+            Input::Returned(Call::CreateWal, Return::Failed) => self.abort(Fact::RollFailed, out),
             Input::Event(Event::Message { message: Message::YouAreDead(server), .. })
                 if server == self.dfs.caller =>
             {

@@ -1,7 +1,7 @@
 //! HDFS as one node. It holds both fences of a WAL: a renamed directory takes no new file, and a
 //! file whose lease is recovered takes no append.
 
-use sim_engine::Role;
+use sim_engine::{Meaning, Role};
 
 use crate::hbase::disk::{Delta, Disk, Lease, Wal};
 use crate::hbase::facts::Fact;
@@ -10,10 +10,13 @@ use crate::hbase::roles::MASTER;
 use crate::hbase::state::ServerName;
 use crate::hbase::timers::{Alarm, Timer};
 use crate::hbase::{Cx, Event, Out};
+use crate::vec_map::VecMap;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct FileSystem {
     pub(super) disk: Disk,
+    /// The serial number of the last call with which each server has written to its WAL.
+    wal_writes: VecMap<ServerName, u64>,
 }
 
 fn begin_recovery(cx: &Cx<'_>, server: ServerName, out: &mut Out) {
@@ -21,16 +24,18 @@ fn begin_recovery(cx: &Cx<'_>, server: ServerName, out: &mut Out) {
 }
 
 impl FileSystem {
+    pub(super) const fn new(disk: Disk) -> Self {
+        Self { disk, wal_writes: VecMap::new() }
+    }
+
     pub(super) fn step(&mut self, cx: &Cx<'_>, event: Event, out: &mut Out) {
         match event {
             // An HDFS without its files is not formatted, and does not start.
             _ if cx.node_list().wipes(cx.id()) > 0 => {}
-            Event::Started | Event::DiskFailed => {
-                for (server, wal) in self.disk.wals.iter() {
-                    if wal.lease == Lease::Recovering {
-                        begin_recovery(cx, *server, out);
-                    }
-                }
+            Event::Started => self.resume_recoveries(cx, out),
+            Event::DiskFailed => {
+                self.resume_recoveries(cx, out);
+                self.report_lost_writes(out);
             }
             Event::Timer(Timer::Hbase(Alarm::LeaseRecovery(server)))
                 if self.disk.wals.get(&server).is_some_and(|wal| wal.lease != Lease::Ended) =>
@@ -45,6 +50,28 @@ impl FileSystem {
             }
             _ => {}
         }
+    }
+
+    fn resume_recoveries(&self, cx: &Cx<'_>, out: &mut Out) {
+        for (server, wal) in self.disk.wals.iter() {
+            if wal.lease == Lease::Recovering {
+                begin_recovery(cx, *server, out);
+            }
+        }
+    }
+
+    /// The other calls get no reply, so their callers repeat them.
+    fn report_lost_writes(&mut self, out: &mut Out) {
+        out.explain(|| Meaning::BlockedBy {
+            rule: "HDFS stores nothing while its disk fails".to_owned(),
+            setting: String::new(),
+        });
+        for (server, &serial) in self.wal_writes.iter() {
+            if self.disk.wals.get(server).is_none_or(|wal| wal.serial < serial) {
+                out.send(server.node(), Message::Return { serial, result: Return::Failed });
+            }
+        }
+        self.wal_writes.clear();
     }
 
     fn serve(&mut self, cx: &Cx<'_>, invocation: Invocation, out: &mut Out) -> Return {
@@ -79,6 +106,9 @@ impl FileSystem {
             }
             _ => Return::Done,
         };
+        if matches!(invocation.call, Call::CreateWal | Call::Append(_) | Call::Flush { .. }) {
+            self.wal_writes.insert(invocation.caller, invocation.serial);
+        }
         out.persist(&mut self.disk, Delta::Executed(invocation));
         result
     }

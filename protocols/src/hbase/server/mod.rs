@@ -66,7 +66,7 @@ impl Service for Server {
             HbaseRole::Master {} | HbaseRole::RegionServer {} => {
                 Kind::Daemon(Box::new(Daemon::boot(cx, disk)))
             }
-            HbaseRole::Hdfs {} => Kind::Hdfs(Box::new(FileSystem { disk: disk.clone() })),
+            HbaseRole::Hdfs {} => Kind::Hdfs(Box::new(FileSystem::new(disk.clone()))),
             HbaseRole::Zookeeper {} => {
                 let server = Embedded::boot(cx, &config, HbaseRole::in_zookeeper, &disk.zookeeper);
                 Kind::Zookeeper(server)

@@ -53,6 +53,8 @@ pub(super) struct Dfs {
     queue: VecDeque<Call>,
     /// Set while the first call is under way.
     serial: Option<u64>,
+    /// Set by the first call, which creates the first WAL file.
+    has_wal: bool,
 }
 
 impl Dfs {
@@ -101,12 +103,18 @@ impl Dfs {
         result: Return,
         out: &mut Out,
     ) -> Option<Input> {
+        // A supervisor would start the server again and again; here the call is repeated.
+        if result == Return::Failed && !self.has_wal {
+            return None;
+        }
         self.serial.take_if(|own| *own == serial)?;
         out.cancel_timer(RESEND);
+        self.has_wal = true;
         // `AsyncFSWAL.syncFailed`: a failed DataNode looks the same, so the edits get a new file.
         let uses_wal = matches!(self.queue.front(), Some(Call::Append(_) | Call::Flush { .. }));
-        if uses_wal && result == Return::Refused {
-            out.emit_now(Fact::AppendRefused);
+        let has_failed = result == Return::Failed;
+        if uses_wal && (has_failed || result == Return::Refused) {
+            out.emit_now(if has_failed { Fact::AppendFailed } else { Fact::AppendRefused });
             self.queue.push_front(Call::CreateWal);
             return None;
         }

@@ -1,8 +1,8 @@
-//! Read access for protocols that embed a Raft server.
+//! Access for protocols that embed a Raft server.
 
 use sim_engine::{Instant, NodeId, Operation};
 
-use super::Server;
+use super::{Role, Server};
 use crate::raft::state::{Membership, Payload};
 
 impl Server {
@@ -30,6 +30,13 @@ impl Server {
     /// When the server last heard from a leader or granted a vote, on its own clock.
     pub fn heard_at(&self) -> Instant {
         self.last_contact
+    }
+
+    /// Lets a leader send nothing to these peers, until the next call or the end of its term.
+    pub(crate) fn mute(&mut self, peers: Vec<NodeId>) {
+        if let Role::Leader(leadership) = &mut self.role {
+            leadership.muted = peers;
+        }
     }
 
     /// The client command at `index`; `None` if the entry is of another kind, missing or compacted.

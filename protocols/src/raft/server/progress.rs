@@ -35,6 +35,8 @@ pub struct Leadership {
     pub(super) missed_tick_at: Option<sim_engine::Instant>,
     /// The commit index at the last heartbeat, and since when later entries wait behind it.
     pub(super) stall: Option<(u64, sim_engine::Instant)>,
+    /// The peers to which the host of an embedded server lets it send nothing.
+    pub(super) muted: Vec<NodeId>,
 }
 
 /// The replication progress of a peer.
@@ -88,6 +90,7 @@ impl Leadership {
             idle_at: sim_engine::Instant::ZERO,
             missed_tick_at: None,
             stall: None,
+            muted: Vec::new(),
         };
         leadership.set_members(me, members, last_index);
         // The first CheckQuorum counts only replies to this leader.

@@ -10,6 +10,9 @@ impl Leadership {
     /// so those after a pending write wait.
     #[inline]
     pub(super) fn send(&self, to: NodeId, message: Message, out: &mut Out) {
+        if self.muted.contains(&to) {
+            return;
+        }
         if self.is_saving {
             out.send(to, message);
         } else {

@@ -244,7 +244,7 @@ impl Server {
             }
             Message::Part(bytes) => master.partial += bytes,
             Message::Rdb(rdb) => self.on_rdb(rdb, out),
-            Message::TryLater => {
+            Message::TryLater | Message::Loading => {
                 out.close(link);
                 // The periodic work tries again.
                 master.state = LinkState::Connect;

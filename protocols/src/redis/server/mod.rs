@@ -186,7 +186,7 @@ impl Server {
                 }
             }
             Message::Ping if self.refusal(cx, Access::Ping).is_some() => {
-                out.transmit(link, Message::TryLater);
+                out.transmit(link, self.refusal_of_replica());
             }
             // A replica that loads a snapshot is alive.
             Message::Newline if !link.is_dialed() => {
@@ -214,6 +214,7 @@ impl Server {
             | Message::Continue(_)
             | Message::FullResync(_)
             | Message::TryLater
+            | Message::Loading
             | Message::Rdb(_)
             | Message::Part(_)
             | Message::Newline => self.on_handshake(cx, message, out),

@@ -20,6 +20,11 @@ const SECOND_OFFSET: Reason =
 const NOT_IN_BACKLOG: Reason = ("not-in-backlog", "the backlog no longer reaches back that far");
 
 impl Server {
+    /// The error for a `PING` or `PSYNC` of a replica that this server cannot synchronize now.
+    pub(super) fn refusal_of_replica(&self) -> Message {
+        if self.is_loading() { Message::Loading } else { Message::TryLater }
+    }
+
     pub(super) fn on_psync(
         &mut self,
         cx: &mut Cx<'_>,
@@ -31,7 +36,7 @@ impl Server {
         // The history of this server can still be replaced by that of its master.
         let lacks_master = self.master.as_ref().is_some_and(|master| !master.is_up());
         if lacks_master && !cx.mutant(SERVE_WITHOUT_MASTER) || self.failover.is_some() {
-            out.transmit(link, Message::TryLater);
+            out.transmit(link, self.refusal_of_replica());
             return;
         }
         match self.resume(cx, next) {

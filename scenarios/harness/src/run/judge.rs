@@ -18,12 +18,17 @@ pub const LAG_MS: &str = "lag_ms";
 #[doc(hidden)]
 pub const UNSERVED_CHECKS: &str = "unserved_checks";
 
+/// When the nodes of a protocol wait for their disks, if by default they do not.
+const RARE_SYNCS: &[(&str, &str)] =
+    &[("kafka", "a running broker waits for its log only with `flush.messages`")];
+
 /// The expected outcome of a run.
 #[derive(Clone, Debug)]
 pub struct Expectation {
     expect: ExpectFile,
     /// The steps of the file in the order of the engine; random faults follow them.
     lines: Vec<Line>,
+    protocol: &'static str,
 }
 
 /// The position of an engine step in the file.
@@ -75,7 +80,7 @@ impl Expectation {
                 return Err(Complaint::new(&path.key("violates").index(index), what));
             }
         }
-        Ok(Self { expect: expect.clone(), lines })
+        Ok(Self { expect: expect.clone(), lines, protocol: entry.name })
     }
 
     /// The expectation for random settings: no violation but those that they or the scenario allow.
@@ -294,12 +299,23 @@ fn judge_steps(expectation: &Expectation, outcome: &Outcome, unmet: &mut Vec<Str
         if !steps.is_empty() {
             let steps: Vec<&str> = steps.iter().map(String::as_str).collect();
             unmet.push(format!(
-                "the fault `{}` of {} did not take effect",
+                "the fault `{}` of {} did not take effect{}",
                 fault.kind,
-                quoted(&steps)
+                quoted(&steps),
+                why_without_effect(fault.kind, expectation.protocol)
             ));
         }
     }
+}
+
+/// The end of the sentence about a fault without effect; empty if the reason is not known.
+fn why_without_effect(fault: &str, protocol: &str) -> String {
+    if fault != "slow-disk" {
+        return String::new();
+    }
+    let rule = RARE_SYNCS.iter().find(|(name, _)| *name == protocol);
+    let rule = rule.map(|(_, rule)| format!("; {rule}")).unwrap_or_default();
+    format!(": no node waited for a slow sync{rule}")
 }
 
 fn judge_operations(expectation: &Expectation, outcome: &Outcome, unmet: &mut Vec<String>) {

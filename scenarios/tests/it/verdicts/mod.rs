@@ -3,6 +3,7 @@
 mod cluster;
 mod consensus;
 mod histories;
+mod incidents;
 mod judged;
 mod leases;
 mod limits;

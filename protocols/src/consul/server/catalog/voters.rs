@@ -93,7 +93,7 @@ impl Server {
             return;
         }
         let Some(leadership) = &mut self.leadership else { return };
-        leadership.contacts.insert(server, cx.monotonic());
+        leadership.on_reply(cx, server);
         let server = cx.node_list().name(server).to_owned();
         self.step_raft(cx, RaftEvent::Admin(raft::Admin::AddVoter { server }), out);
     }
