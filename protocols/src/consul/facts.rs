@@ -52,10 +52,10 @@ pub enum Fact {
     #[fact(name = "serf-log", details = log_details(it))]
     Serf(gossip::Fact),
     /// A server has completed `leave`.
-    #[fact(weight = 84, caption = "{node} is no longer a voter, and exits.")]
+    #[fact(weight = 84, caption = "{node} is no longer a voter.")]
     Left,
     /// A server has ended `leave` without its removal.
-    #[fact(weight = 84, caption = "No leader has removed {node}. It exits, but remains a voter.")]
+    #[fact(weight = 84, caption = "The removal of {node} is not committed.")]
     LeftAsVoter,
     /// A follower has refused a connection of its leader.
     #[fact(weight = 60, caption = "{node} cannot connect to {follower}, and calls it less often.")]

@@ -26,6 +26,8 @@ pub const NO_DEDUPE: Mutant = Mutant("no-dedupe");
 pub const STALE_TERM_ACCEPT: Mutant = Mutant("stale-term-accept");
 /// A candidate counts votes of earlier terms.
 pub const COUNT_OLD_VOTES: Mutant = Mutant("count-old-votes");
+/// A leader counts acknowledgments of earlier terms.
+pub(super) const COUNT_OLD_ACKS: Mutant = Mutant("count-old-acks");
 /// A follower accepts entries without the consistency check.
 pub const NO_PREV_CHECK: Mutant = Mutant("no-prev-check");
 /// A leader counts entries as replicated when it sends them.
@@ -149,6 +151,11 @@ pub(super) const ALL: &[MutantInfo] = &[
         ],
     ),
     bug(COUNT_OLD_VOTES, "a candidate counts votes of earlier terms", &["election-safety"]),
+    bug(
+        COUNT_OLD_ACKS,
+        "a leader counts acknowledgments of earlier terms",
+        &["durability", "leader-completeness", "state-machine-safety", "followers-catch-up"],
+    ),
     bug(
         NO_PREV_CHECK,
         "a follower accepts entries without the consistency check",

@@ -253,8 +253,12 @@ fn violation_is_a_line_with_its_causal_chain() {
     s.push(ms(24), Some(n2), Some(got), violated);
     let report = report("A violation", s.trace(ms(60)));
     assert_eq!(
-        proof::why(&report.trace, "leader-completeness"),
-        ["24 ms: n2 commits x=1 alone", "24 ms: n2 committed what no majority holds"]
+        proof::why(&report.trace, "leader-completeness")[3..],
+        [
+            "15 ms: n1 receives write x=1 from c1; sends Append x=1 to n2",
+            "24 ms: n2 receives Append x=1 from n1",
+            "24 ms: n2 committed what no majority holds"
+        ]
     );
     let layout = laid_out("violation", &report);
     assert_eq!(layout.plot.chain.len(), 2);

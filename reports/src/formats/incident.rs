@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, Trace, TraceEvent};
 
 use super::remarks::{self, Settings};
+use crate::lang::translate;
 use crate::preset::Detail;
 use crate::report::{Report, violations};
 use crate::sort::{IntoSet, Sort};
@@ -16,6 +17,8 @@ const FAULTS_MAX: usize = 20;
 const FURTHER_MAX: usize = 11;
 /// The number of further lines from which on only faults are added.
 const LINES_MAX: usize = 14;
+/// The reply of a server with this weight is a refusal.
+const REFUSAL_MIN: u8 = 70;
 /// The commands that are told if there are too many.
 const EXAMPLES: usize = 3;
 
@@ -68,6 +71,7 @@ pub(super) fn lines(report: &Report, story: &Story, is_incident: bool) -> Vec<Li
         }
     }
     if is_incident {
+        drop_contained(&mut lines);
         fold_cycles(&report.trace, &mut lines);
         add_remarks(report, &mut lines);
     }
@@ -99,6 +103,21 @@ fn add_remarks(report: &Report, lines: &mut Vec<Line>) {
     let Some(last) = report.trace.events.last() else { return };
     let line = |sentence| Line::new(report.trace.end, last.id, sentence);
     lines.extend(remarks::at_end(&scene).into_iter().map(line));
+}
+
+/// Removes the further lines that a caption of the same time has as one of its sentences.
+fn drop_contained(lines: &mut Vec<Line>) {
+    let texts: Vec<(Instant, String)> =
+        lines.iter().map(|line| (line.at, translate(&line.sentence).into_owned())).collect();
+    let mut positions = 0..;
+    lines.retain(|line| {
+        let position = positions.next().unwrap_or(0);
+        let own = &texts[position].1;
+        let has_it = |(other, (at, text)): (usize, &(Instant, String))| {
+            *at == line.at && text.contains(own.as_str()) && (text != own || other < position)
+        };
+        line.number.is_some() || !texts.iter().enumerate().any(has_it)
+    });
 }
 
 /// The further captions of a lesson, and the commands at whose time it has no caption.
@@ -210,14 +229,19 @@ fn further_commands(report: &Report, story: &Story) -> Vec<Line> {
 fn further_replies(report: &Report, story: &Story) -> Vec<Line> {
     let trace = &report.trace;
     let is_reply = |meaning: &Meaning| matches!(meaning, Meaning::Replies { .. });
+    let is_of_client = |event: &TraceEvent| {
+        event.node.is_some_and(|node| trace.node_list.node_spec(node).is_client)
+    };
     let line = |event: &TraceEvent| {
         let EventKind::Fact(fact) = &event.what else { return None };
-        let node = event.node.filter(|node| trace.node_list.node_spec(*node).is_client)?;
-        let sentence = words::fill(fact.caption.as_ref()?, node, &trace.node_list);
-        Some(Line::new(event.at, event.id, sentence))
+        let sentence = words::fill(fact.caption.as_ref()?, event.node?, &trace.node_list);
+        let matters = is_of_client(event) || fact.weight >= REFUSAL_MIN;
+        matters.then(|| Line::new(event.at, event.id, sentence))
     };
     let replies = trace.events.iter().filter(|event| trace.meanings(event).iter().any(is_reply));
-    let untold = replies.filter(|event| !story.steps.iter().any(|step| step.tells(event)));
+    // The caption of a command to a server does not have its reply.
+    let is_told = |event: &TraceEvent| story.steps.iter().any(|step| step.tells(event));
+    let untold = replies.filter(|event| !is_of_client(event) || !is_told(event));
     let lines: Vec<Line> = untold.filter_map(line).collect();
     if lines.len() <= most(report, FURTHER_MAX) { lines } else { Vec::new() }
 }

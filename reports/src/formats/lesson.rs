@@ -11,6 +11,7 @@ use crate::story::lesson::Lesson;
 
 /// What distinguishes the report of a lesson from that of any run.
 #[derive(Clone, Copy, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub struct LessonText {
     /// The story ends with the result.
     pub has_result: bool,
@@ -18,8 +19,8 @@ pub struct LessonText {
     pub is_title_the_result: bool,
     /// Counts, the digest and what was not exercised are left out, unless there is a finding.
     pub is_brief: bool,
-    /// It is a lesson of the course, which tells its outages only if they are its point.
-    pub is_of_course: bool,
+    /// It is a lesson of the course, which tells its outages only if its figure draws them.
+    pub may_omit_outages: bool,
 }
 
 /// The sentence of the scenario, or else the last caption that is not about a fault. `None` unless

@@ -1,6 +1,7 @@
 //! The reasons of outages, for reports that cover many runs.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 use sim_engine::{
     Caption, Duration, FaultView, Instant, Meaning, NodeId, NodeList, Outage, Trace, WaitKind,
@@ -109,10 +110,13 @@ pub fn named_waits(report: &Report) -> Vec<NamedWait> {
     waits
 }
 
-/// Takes a setting, given with its value, from all waits of a trace.
-pub fn forget_setting(trace: &mut Trace, setting: &str) {
+/// Takes a setting, given with its value, from the waits that end in a period.
+pub fn forget_setting(trace: &mut Trace, setting: &str, during: &RangeInclusive<Instant>) {
     let named = setting.split_once(' ');
     for position in 0..trace.events.len() {
+        if !during.contains(&trace.events[position].at) {
+            continue;
+        }
         let mut meanings = trace.meanings(&trace.events[position]).to_vec();
         let mut has_changed = false;
         for meaning in &mut meanings {

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{EventId, EventKind, Meaning, NodeId, TraceEvent, WaitKind};
+use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, TraceEvent, WaitKind};
 
 use crate::story::{Scene, words};
 
@@ -43,7 +43,7 @@ impl Settings {
             is_timeout.then(|| format!("{name} {value}"))
         });
         let new: Vec<String> = settings.filter(|setting| self.0.insert(setting.clone())).collect();
-        (!new.is_empty()).then(|| format!("This depends on {}.", new.join(", ")))
+        (!new.is_empty()).then(|| format!("This follows a wait for {}.", new.join(", ")))
     }
 }
 
@@ -59,15 +59,16 @@ fn two_leaders(scene: &Scene<'_>) -> Option<String> {
     let last_states = running.filter_map(|node| scene.states.iter().rfind(|it| it.node == node));
     let leaders: Vec<_> = last_states.filter(|state| state.standing.leads).collect();
     let since = format!("This has lasted since {}.", words::moment(overlap.start));
-    let [one, other] = leaders[..] else {
+    let first =
+        scene.states.iter().filter(|state| state.standing.leads && state.from == Instant::ZERO);
+    if first.count() > 1 || scene.first_epochs.is_some() || leaders.len() < 2 {
         return Some(format!("At the end, a shard has several leaders. {since}"));
-    };
-    // The deposed one can have another word for its role.
-    let newer = if one.standing.epoch > other.standing.epoch { one } else { other };
-    let role = newer.standing.role;
-    let first = words::name(&trace.node_list, one.node);
-    let second = words::name(&trace.node_list, other.node);
-    Some(format!("At the end, {first} and {second} both act as {role}. {since}"))
+    }
+    // A deposed one can have another word for its role.
+    let role = leaders.iter().max_by_key(|state| state.standing.epoch)?.standing.role;
+    let nodes: Vec<NodeId> = leaders.iter().map(|state| state.node).collect();
+    let names = words::and_list(&words::names(&trace.node_list, &nodes));
+    Some(format!("At the end, {names} each act as {role}. {since}"))
 }
 
 /// The clients whose last list has instances that are down.

@@ -136,7 +136,7 @@ impl Writer {
         let mut meanings =
             report.trace.events.iter().flat_map(|event| report.trace.meanings(event));
         let is_incident = !meanings.any(is_decisive);
-        let is_incident_of_user = is_incident && !form.is_of_course;
+        let is_incident_of_user = is_incident && !form.may_omit_outages;
         if is_incident_of_user {
             self.clients(&clients::seen(report));
         }
@@ -166,7 +166,7 @@ impl Writer {
             self.wrapped(&heading, 16, result);
         }
         let is_point = || report.detail == Detail::Full || Scene::of(report).is_about_outages();
-        if !is_incident_of_user && (!form.is_of_course || is_point()) {
+        if !is_incident_of_user && (!form.may_omit_outages || is_point()) {
             let mut seen = clients::seen(report);
             seen.retain(|seen| is_incident || !seen.causes.is_empty());
             self.clients(&seen);

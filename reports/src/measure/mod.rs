@@ -17,6 +17,7 @@ pub(crate) use holders::Holders;
 pub use leaders::{Failover, Leadership};
 pub(crate) use leaders::{is_cut_off, separates};
 pub(crate) use listings::{Listings, Lookups, Registration, Seen};
+pub(crate) use reads::stale_replies;
 pub use writes::{ClientWrites, Period, WriteState};
 
 use std::ops::Range;

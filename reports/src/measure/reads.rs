@@ -121,6 +121,23 @@ pub(super) struct Staleness {
 }
 
 pub(super) fn staleness(workload: &[OperationRecord]) -> Staleness {
+    let mut counts = Staleness::default();
+    for (_, is_stale) in judge(workload) {
+        counts.skipped += u64::from(is_stale.is_none());
+        counts.judged += u64::from(is_stale.is_some());
+        counts.stale += u64::from(is_stale == Some(true));
+    }
+    counts
+}
+
+/// The completions of the stale reads.
+pub(crate) fn stale_replies(workload: &[OperationRecord]) -> BTreeSet<EventId> {
+    let stale = judge(workload).into_iter().filter(|(_, is_stale)| *is_stale == Some(true));
+    stale.map(|(completion, _)| completion).collect()
+}
+
+/// The completion of each successful read, and whether it is stale, if its value tells.
+fn judge(workload: &[OperationRecord]) -> Vec<(EventId, Option<bool>)> {
     let mut keys = changes(workload);
     let reads = || workload.iter().filter_map(|record| Some((Effect::of(record), read(record)?)));
     for (read, (key, value)) in reads() {
@@ -129,16 +146,9 @@ pub(super) fn staleness(workload: &[OperationRecord]) -> Staleness {
             write.visible = write.visible.min(read.visible);
         }
     }
-    let mut counts = Staleness::default();
-    for (read, (key, value)) in reads() {
-        let changes = keys.get(&key);
-        if changes.is_some_and(|changes| changes.is_ambiguous) {
-            counts.skipped += 1;
-        } else {
-            counts.judged += 1;
-            counts.stale +=
-                u64::from(changes.is_some_and(|changes| changes.is_stale(value, &read)));
-        }
-    }
-    counts
+    let verdicts = reads().map(|(read, (key, value))| match keys.get(&key) {
+        Some(changes) if changes.is_ambiguous => (read.visible, None),
+        changes => (read.visible, Some(changes.is_some_and(|it| it.is_stale(value, &read)))),
+    });
+    verdicts.collect()
 }

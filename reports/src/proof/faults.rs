@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{EventId, EventKind, FaultView, Meaning, NodeId, TraceEvent};
+use sim_engine::{Action, EventId, EventKind, FaultView, Meaning, NodeId, Selector, TraceEvent};
 
 use super::index::Index;
 use super::paths::Paths;
@@ -10,12 +10,17 @@ use crate::sort::Sort;
 use crate::story::faults;
 
 /// A run with at most so many faults and commands, such as a minimized one, has a row for each.
-const FEW: usize = 10;
+const FEW: usize = 16;
 /// Of many, the latest ones that have met the paths.
 const MET_MAX: usize = 4;
 
 pub(super) const fn is_begin(event: &TraceEvent) -> bool {
     matches!(event.what, EventKind::FaultBegan(_) | EventKind::Crashed { .. })
+}
+
+pub(super) fn is_command(event: &TraceEvent) -> bool {
+    let any = Action::Admin { nodes: Selector::Node(NodeId::new(0)), command: () };
+    matches!(&event.what, EventKind::Step { did, .. } if did == any.kind())
 }
 
 /// The receivers and the words of an administrator's command.
@@ -30,7 +35,10 @@ pub(super) fn command<'t>(index: &Index<'t>, step: &TraceEvent) -> Option<(&'t [
 fn begins<'t>(index: &Index<'t>, last: EventId) -> Vec<&'t TraceEvent> {
     let mut all = faults::all(index.trace);
     all.retain(|event| is_begin(event) || matches!(event.what, EventKind::Step { .. }));
-    all.extend(index.events.iter().filter(|event| command(index, event).is_some()));
+    all.extend(index.events.iter().filter(|event| {
+        let has_caption = matches!(event.what, EventKind::Step { say: Some(_), .. });
+        command(index, event).is_some() || (is_command(event) && has_caption)
+    }));
     all.retain(|event| event.id <= last && index.get(event.id).is_some());
     all.order_by(|event| event.id);
     all
@@ -98,7 +106,7 @@ pub(super) const fn is_of_network(event: &TraceEvent) -> bool {
 }
 
 /// True if a fault or a command can affect one of these nodes, or a message between them.
-fn meets(index: &Index<'_>, began: &TraceEvent, nodes: &BTreeSet<NodeId>) -> bool {
+pub(super) fn meets(index: &Index<'_>, began: &TraceEvent, nodes: &BTreeSet<NodeId>) -> bool {
     let mut pairs = nodes.iter().flat_map(|from| nodes.iter().map(move |to| (*from, *to)));
     match &began.what {
         EventKind::FaultBegan(FaultView::Partition { groups }) => {

@@ -1,6 +1,6 @@
 //! The steps of a trace: an input of a node, such as a message or a timer, with its effects.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{
     EventId, EventKind, Instant, Key, Meaning, NodeId, NodeView, OpId, Operation, Standing, Trace,
@@ -12,6 +12,10 @@ use crate::story::words;
 
 /// The key and the value of a client's write.
 pub(super) type Write = (Key, i64);
+
+/// What repetitions of a step have in common: its node, the sender, and the names of its input,
+/// its facts and its messages.
+pub(super) type Shape = (Option<NodeId>, Option<NodeId>, BTreeSet<&'static str>);
 
 /// The events of a trace up to some time.
 #[derive(Debug)]
@@ -166,6 +170,12 @@ impl<'t> Index<'t> {
         let alone = (!is_input(step) && step.cause.is_none()).then_some(step);
         let own = all.filter(move |event| event.node == step.node && !is_input(event));
         alone.into_iter().chain(own)
+    }
+
+    pub(super) fn shape(&self, step: &'t TraceEvent) -> Shape {
+        let sent = self.sent(step);
+        let events = sent.into_iter().chain([step]).chain(self.effects(step));
+        (step.node, sent.and_then(|sent| sent.node), events.filter_map(kind).collect())
     }
 
     /// The effects of an input or a command, or the ends of a message.

@@ -144,13 +144,19 @@ fn mark_sides<'t>(index: &Index<'t>, claim: &Claim<'t>, rows: &mut [Row]) -> Vec
     let mut sides = Vec::new();
     for side in &claim.sides {
         let step = index.step_of(side.event);
-        let Some(row) = rows.iter().position(|row| row.event == step.id) else { continue };
+        // The row of a crash can also be that of later ones.
+        let Some(row) = rows.iter().rposition(|row| (row.at, row.event) <= (step.at, step.id))
+        else {
+            continue;
+        };
         rows[row].is_side = true;
         let text = match side.form {
             Form::Predicate => Some(format!("{}: {}", index.name(side.node), side.value)),
             Form::Sentence => Some(side.value.clone()),
-            Form::Violation if claim.sides.len() > 1 => Some(fragment(rows[row].summary())),
-            Form::Violation => None,
+            Form::Violation => {
+                let is_other_row = sides.iter().any(|other: &SideRow| other.row != row);
+                is_other_row.then(|| fragment(rows[row].summary()))
+            }
         };
         sides.push(SideRow { row, node: side.node, text });
     }

@@ -38,7 +38,13 @@ impl<'t> Paths<'t> {
         // Two sides need nothing that has ended before their paths begin.
         let first = paths.steps.keys().next().copied().filter(|_| claim.sides.len() > 1);
         let others = claim.others.iter().filter(|event| first.is_none_or(|first| event.id > first));
-        for event in others.rev().take(hops / 2) {
+        // Of many lost writes, one tells enough.
+        let mut shapes: BTreeSet<_> =
+            claim.sides.iter().map(|side| index.shape(index.step_of(side.event))).collect();
+        let is_news = |event: &&&'t TraceEvent| {
+            index.operation(event).is_some() || shapes.insert(index.shape(index.step_of(event)))
+        };
+        for event in others.rev().filter(is_news).take(hops / 2) {
             paths.add_event(index, event);
             // A request and its reply, or else the message that has caused the event.
             let hops = if index.operation(event).is_some() { hops.min(4) } else { 1 };
@@ -142,6 +148,20 @@ impl<'t> Paths<'t> {
         self.add_message(index, last);
         for arrival in counted.take(COUNTED_MAX) {
             self.add_message(index, arrival);
+        }
+    }
+
+    /// Adds what a decision on a timer has counted: the last message that is no routine, and those
+    /// of its kind from other senders.
+    pub(super) fn add_last_heard(&mut self, index: &Index<'t>, step: &'t TraceEvent) {
+        let own = index.back_from(step.id).filter(|it| it.node == step.node && !is_loss(it));
+        let arrivals = own.filter_map(|arrival| Some((arrival, index.sent(arrival)?)));
+        let mut news = arrivals.filter(|(_, sent)| !is_routine(sent)).peekable();
+        let wanted = news.peek().and_then(|(_, sent)| kind(sent));
+        let mut senders = BTreeSet::new();
+        let alike = news.take_while(|(_, sent)| kind(sent) == wanted && senders.insert(sent.node));
+        for (arrival, _) in alike.take(COUNTED_MAX) {
+            self.add_step(arrival);
         }
     }
 

@@ -100,6 +100,16 @@ pub(super) struct Difference {
     pub(super) values: [String; 2],
 }
 
+/// The index from which on a view has all entries. A long log is shown by its end, possibly after
+/// its first entry.
+pub(super) fn first_shown(view: &NodeView) -> u64 {
+    match view.cells.as_slice() {
+        [first, second, ..] if second.index > first.index + 1 => second.index,
+        [first, ..] => first.index,
+        [] => 0,
+    }
+}
+
 /// The first entry of the logs that differs.
 fn differing_entry(one: &NodeView, other: &NodeView) -> Option<Difference> {
     let views = [one, other];
@@ -107,8 +117,7 @@ fn differing_entry(one: &NodeView, other: &NodeView) -> Option<Difference> {
         let cell = view.cells.iter().find(|cell| cell.index == index);
         cell.map(|cell| (cell.epoch, cell.value.clone()))
     };
-    // A view can omit the beginning of its log.
-    let first = views.iter().filter_map(|view| Some(view.cells.first()?.index)).max().unwrap_or(0);
+    let first = first_shown(one).max(first_shown(other));
     let indexes = views.iter().flat_map(|view| &view.cells).map(|cell| cell.index);
     let index = indexes
         .filter(|index| *index >= first && entry(one, *index) != entry(other, *index))

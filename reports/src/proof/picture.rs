@@ -1,5 +1,6 @@
 //! The rows as a figure: time runs down, with a lane for each node at the left.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
@@ -27,7 +28,8 @@ const PITCH_MAX: Px = 760;
 const WORDS_MIN: Px = 7_000;
 /// From the top of a row to the middle of its first line.
 const FIRST_LINE: Px = 125;
-const ROWS_ON_SLIDE: usize = 5;
+const ROWS_ON_STEP: usize = 5;
+const ROWS_ON_SLIDE: usize = 8;
 const LINES_MAX: usize = 3;
 const SUMMARY: Font = Font::new(130, 600);
 const NOTE: Font = Font::LEGEND;
@@ -35,13 +37,18 @@ const NOTE: Font = Font::LEGEND;
 /// One picture. For [`Preset::Steps`], a slide has a few rows, and the last one the ending.
 pub(super) fn pages(report: &Report, account: &Account, preset: Preset) -> Vec<String> {
     let page = Page::of(report, account, preset);
-    let all = account.rows.len();
-    if preset != Preset::Steps {
-        return vec![page.draw(0..all, true)];
+    let mut positions: Vec<usize> = (0..account.rows.len()).collect();
+    if preset == Preset::Steps {
+        let slides = positions.chunks(ROWS_ON_STEP).map(|rows| page.draw(rows, false));
+        return slides.chain([page.draw(&[], true)]).collect();
     }
-    let firsts = (0..all).step_by(ROWS_ON_SLIDE);
-    let slides = firsts.map(|first| page.draw(first..all.min(first + ROWS_ON_SLIDE), false));
-    slides.chain([page.draw(all..all, true)]).collect()
+    if preset == Preset::Slide {
+        // One slide has room for the rows that are wrong, and for the last ones before them.
+        positions.order_by(|position| Reverse((account.rows[*position].is_wrong(), *position)));
+        positions.truncate(ROWS_ON_SLIDE);
+        positions.order();
+    }
+    vec![page.draw(&positions, true)]
 }
 
 struct Page<'p> {
@@ -82,7 +89,7 @@ impl<'p> Page<'p> {
         Self { report, account, preset, lanes, pitch, left, width }
     }
 
-    fn draw(&self, rows: Range<usize>, has_ending: bool) -> String {
+    fn draw(&self, rows: &[usize], has_ending: bool) -> String {
         let mut sketch = Sketch::default();
         let mut y = self.head(&mut sketch);
         if !rows.is_empty() {
@@ -138,7 +145,7 @@ impl<'p> Page<'p> {
     }
 
     /// Draws rows below the names of the lanes. Returns where they end.
-    fn rows(&self, sketch: &mut Sketch, range: Range<usize>, top: Px) -> Px {
+    fn rows(&self, sketch: &mut Sketch, positions: &[usize], top: Px) -> Px {
         for (node, x) in &self.lanes {
             let name = words::name(&self.report.trace.node_list, *node);
             let name = cut(&fragment(name), Font::LABEL, self.pitch - 30);
@@ -147,7 +154,7 @@ impl<'p> Page<'p> {
         let mut y = top + 170;
         let mut marks = Sketch::default();
         let mut dots: BTreeMap<EventId, Point> = BTreeMap::new();
-        for position in range {
+        for &position in positions {
             let row = &self.account.rows[position];
             let mut words = Sketch::default();
             let bottom = self.words(&mut words, position, y);
@@ -174,8 +181,8 @@ impl<'p> Page<'p> {
         let summary = wrap(&fragment(row.summary()), SUMMARY, room, LINES_MAX);
         y = sketch.paragraph(&summary, (self.left, y), Style::new(SUMMARY, ink(row.tone())));
         // One slide has no room for all values.
-        let is_brief = self.preset == Preset::Slide && !row.is_side;
-        for note in row.notes.iter().filter(|note| !is_brief || note.tone == Tone::Wrong) {
+        let is_brief = self.preset == Preset::Slide && !row.is_wrong();
+        for note in row.notes.iter().filter(|_| !is_brief) {
             let font = if note.tone == Tone::Wrong { SUMMARY } else { NOTE };
             let lines = wrap(&note.text, font, room, LINES_MAX);
             y = sketch.paragraph(&lines, (self.left, y), Style::new(font, ink(note.tone)));

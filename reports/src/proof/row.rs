@@ -1,12 +1,14 @@
 //! The words of a row: what a node has received, decided, changed and sent in one step.
 
+use std::collections::BTreeMap;
+
 use sim_engine::{
     CrashCause, EventId, EventKind, Instant, Meaning, NodeId, NodeView, Standing, TraceEvent,
     WaitKind,
 };
 
 use super::index::{Index, is_input, is_loss, receiver};
-use super::phrases::{label, with_values};
+use super::phrases::{first_shown, label, with_values};
 use super::select::Selection;
 use super::{contents, faults};
 use crate::lang::{self, fragment, translate, translate_if_known};
@@ -105,6 +107,11 @@ impl Row {
         }
     }
 
+    /// True for a side, and for the first effect of a mutant.
+    pub(super) fn is_wrong(&self) -> bool {
+        self.is_side || self.notes.iter().any(|note| note.tone == Tone::Wrong)
+    }
+
     fn note(&mut self, tone: Tone, text: String) {
         self.notes.push(Note { tone, text });
     }
@@ -121,18 +128,28 @@ impl Row {
 pub(super) fn all<'t>(index: &Index<'t>, selection: &Selection<'t>, is_liveness: bool) -> Vec<Row> {
     let mut events = selection.paths.steps.clone();
     events.extend(selection.faults.iter().map(|fault| (fault.id, *fault)));
-    // The row of a fault of the whole network also says when it ends.
-    let network = selection.faults.iter().filter(|fault| faults::is_of_network(fault));
-    for end in network.filter_map(|began| faults::end_of(index, began)) {
-        events.remove(&end.id);
-    }
+    // A fault of the whole network, or far from the steps, has its end in the row of its begin.
     let nodes = selection.paths.nodes();
+    let mut ends = BTreeMap::new();
+    for began in selection.faults.iter().filter(|it| matches!(it.what, EventKind::FaultBegan(_))) {
+        let is_brief = faults::is_of_network(began) || !faults::meets(index, began, &nodes);
+        if let Some(end) = faults::end_of(index, began).filter(|_| is_brief) {
+            events.remove(&end.id);
+            ends.insert(began.id, end.at);
+        }
+    }
     let mut rows = Vec::new();
     for event in events.into_values() {
         let mut row = fault(index, event).unwrap_or_else(|| step(index, event, is_liveness));
+        if let Some(end) = ends.get(&event.id) {
+            row.clauses[0] = format!("{} This ends at {}.", row.clauses[0], words::moment(*end));
+        }
         if let Some((count, since)) = selection.repeats.get(&event.id) {
             let since = words::moment(*since);
-            row.note(Tone::Caption, format!("This happens {count} times from {since} on."));
+            row.note(
+                Tone::Caption,
+                format!("Steps of this kind occur {count} times from {since} on."),
+            );
         }
         for meaning in index.trace.meanings(event) {
             if let Meaning::Diverges(clauses) = meaning {
@@ -144,20 +161,42 @@ pub(super) fn all<'t>(index: &Index<'t>, selection: &Selection<'t>, is_liveness:
         rows.push(row);
     }
     rows.order_by(|row| (row.at, row.event));
-    rows
+    join_crashes(index, rows)
+}
+
+/// Nodes that crash or restart together have one row, unless more is to be said about one of them.
+fn join_crashes(index: &Index<'_>, rows: Vec<Row>) -> Vec<Row> {
+    let mut joined: Vec<Row> = Vec::new();
+    let mut group: Vec<&TraceEvent> = Vec::new();
+    for row in rows {
+        let event = index.get(row.event).filter(|_| row.is_fault && row.notes.is_empty());
+        group.extend(event);
+        let mut told = story::faults::told(index.trace, &group);
+        if event.is_some() && group.len() > 1 && told.len() == 1 {
+            let first = joined.pop().expect("the group has a row");
+            let clauses = vec![told.remove(0).sentence];
+            joined.push(Row { clauses, node: None, standings: row.standings, ..first });
+        } else {
+            group = Vec::from_iter(event);
+            joined.push(row);
+        }
+    }
+    joined
 }
 
 /// The row of a fault, of its end, or of a command.
 fn fault<'t>(index: &Index<'t>, event: &'t TraceEvent) -> Option<Row> {
     let name = || event.node.map(|node| index.name(node));
     let told = || story::faults::told(index.trace, &[event]).pop().map(|told| told.sentence);
-    let mut sentence = match event.what {
+    let sentence = match event.what {
         EventKind::Crashed { death: CrashCause::Machine, .. } => {
             format!("{} loses power.", name()?)
         }
         EventKind::Crashed { death: CrashCause::Process, .. } => format!("{} is killed.", name()?),
-        EventKind::Step { .. } => match faults::command(index, event) {
+        EventKind::Step { ref say, .. } => match faults::command(index, event) {
             Some((nodes, command)) => story::faults::command(index.trace, nodes, command),
+            // The caption of a command has taken the place of its words.
+            None if faults::is_command(event) => words::full_stop(say.as_ref()?),
             None => told()?,
         },
         EventKind::Crashed { .. }
@@ -167,9 +206,6 @@ fn fault<'t>(index: &Index<'t>, event: &'t TraceEvent) -> Option<Row> {
         | EventKind::FaultEnded { .. } => told()?,
         _ => return None,
     };
-    if let Some(end) = faults::end_of(index, event).filter(|_| faults::is_of_network(event)) {
-        sentence = format!("{sentence} This ends at {}.", words::moment(end.at));
-    }
     let mut row = Row { is_fault: true, ..Row::new(event, vec![sentence]) };
     if let Some(records) = lost_records(index, event) {
         row.note(Tone::Change, records);
@@ -249,12 +285,12 @@ fn is_late(index: &Index<'_>, sent: &TraceEvent, arrival: &TraceEvent) -> bool {
     })
 }
 
-/// `sends RequestVote to n1 ✕, n4`, for each label.
+/// `sends RequestVote to n1✕, n4`, for each label.
 fn messages<'t>(index: &Index<'t>, step: &'t TraceEvent) -> Vec<String> {
     let mut groups: Vec<(String, Vec<String>)> = Vec::new();
     for sent in index.effects(step) {
         let Some(to) = receiver(sent) else { continue };
-        let mark = if index.end_of(sent).is_some_and(is_loss) { " ✕" } else { "" };
+        let mark = if index.end_of(sent).is_some_and(is_loss) { "✕" } else { "" };
         let to = format!("{}{mark}", index.name(to));
         let label = label(sent);
         match groups.iter_mut().find(|(known, _)| *known == label) {
@@ -335,13 +371,12 @@ fn changes(before: &NodeView, after: &NodeView) -> Vec<String> {
             changes.push(format!("{} {old} → {new}", translate_if_known(name)));
         }
     }
-    // A view can omit the beginning of its log.
-    let first = [before, after].map(|view| view.cells.first().map_or(0, |cell| cell.index));
+    let first = first_shown(before).max(first_shown(after));
     for (sign, one, other) in [('−', before, after), ('+', after, before)] {
         let lacked = one.cells.iter().filter(|cell| {
             let mut others = other.cells.iter();
             let is_kept = others.any(|it| (it.index, &it.value) == (cell.index, &cell.value));
-            !is_kept && cell.index >= first[0].max(first[1])
+            !is_kept && cell.index >= first
         });
         let entry = |cell: &sim_engine::Cell| {
             format!("{sign}[{}] {}", cell.index, shortened(&cell.value, VALUE_MAX))

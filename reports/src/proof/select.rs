@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, TraceEvent};
 
 use super::claim::Claim;
-use super::index::{Index, is_decision, is_input, is_routine, kind};
+use super::index::{Index, Shape, is_decision, is_input, is_routine};
 use super::paths::Paths;
 use super::{faults, stuck};
 use crate::report::shows_at;
@@ -38,10 +38,6 @@ pub(super) struct Selection<'t> {
     pub(super) last: EventId,
 }
 
-/// What repetitions of a step have in common: its node, the sender, and the names of its input,
-/// its facts and its messages.
-type Shape = (Option<NodeId>, Option<NodeId>, BTreeSet<&'static str>);
-
 impl<'t> Selection<'t> {
     fn new(index: &Index<'t>, paths: Paths<'t>, violated: &TraceEvent) -> Self {
         let last = shows_at(index.trace, violated).unwrap_or(violated).id;
@@ -69,6 +65,12 @@ impl<'t> Selection<'t> {
             sides.chain(others.filter(|step| weight(index, step).is_some())).collect();
         for step in deciding {
             selection.add_if_room(|paths| paths.add_counted(index, step));
+        }
+        for side in &claim.sides {
+            let step = index.step_of(side.event);
+            if matches!(step.what, EventKind::TimerFired { .. }) && weight(index, step).is_some() {
+                selection.add_if_room(|paths| paths.add_last_heard(index, step));
+            }
         }
         selection.complete(index, violated);
         selection
@@ -103,6 +105,12 @@ impl<'t> Selection<'t> {
         for node in self.paths.nodes().into_iter().filter(|node| !index.is_client(*node)) {
             for step in self.origins(index, node) {
                 self.add_if_room(|paths| paths.add_step(step));
+                // Another node can have decided its role.
+                let sender = index.sent(step).map(|sent| index.step_of(sent));
+                let decision = sender.filter(|sender| weight(index, sender).is_some());
+                if let Some(decision) = decision.filter(|_| new_role(index, step).is_some()) {
+                    self.add_if_room(|paths| paths.add_step(decision));
+                }
             }
         }
         self.add_consequences(index);
@@ -152,7 +160,7 @@ impl<'t> Selection<'t> {
 
     /// Adds what commands and held messages have done, and the first step of a mutant.
     fn add_consequences(&mut self, index: &Index<'t>) {
-        for command in self.faults.iter().filter(|event| faults::command(index, event).is_some()) {
+        for command in self.faults.iter().filter(|event| faults::is_command(event)) {
             let mut effects = index.consequences_of(command.id);
             if let Some(effect) = effects.find(|effect| effect.node.is_some()) {
                 self.paths.add_event(index, effect);
@@ -238,10 +246,7 @@ fn folded<'t>(
 ) -> Vec<Vec<&'t TraceEvent>> {
     let mut groups: BTreeMap<Shape, Vec<&TraceEvent>> = BTreeMap::new();
     for step in steps {
-        let sent = index.sent(step);
-        let events = sent.into_iter().chain([step]).chain(index.effects(step));
-        let shape = (step.node, sent.and_then(|sent| sent.node), events.filter_map(kind).collect());
-        groups.entry(shape).or_default().push(step);
+        groups.entry(index.shape(step)).or_default().push(step);
     }
     groups.into_values().collect()
 }

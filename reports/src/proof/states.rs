@@ -4,6 +4,7 @@ use sim_engine::{EventId, NodeId, NodeView, TraceEvent};
 
 use super::claim::Claim;
 use super::index::Index;
+use super::phrases::first_shown;
 use super::row::shortened;
 use super::select::Selection;
 use crate::lang::{translate, translate_if_known};
@@ -121,14 +122,18 @@ fn entries(views: &[&NodeView]) -> Vec<u64> {
         let cell = view.cells.iter().find(|cell| cell.index == index);
         cell.map(|cell| (cell.epoch, cell.value.clone()))
     };
-    // A view can omit the beginning of its log.
-    let first = views.iter().filter_map(|view| Some(view.cells.first()?.index)).max().unwrap_or(0);
+    // A node without a log, such as a manager, differs everywhere.
+    let views: Vec<&NodeView> = views.iter().copied().filter(|it| !it.cells.is_empty()).collect();
+    let first = views.iter().map(|view| first_shown(view)).max().unwrap_or(0);
     let cells = views.iter().flat_map(|view| &view.cells);
     let mut indexes: Vec<u64> = cells.map(|cell| cell.index).filter(|it| *it >= first).collect();
     indexes.order_by(|index| *index);
     indexes.dedup();
     let last = indexes.last().copied();
     indexes.retain(|index| views.iter().any(|view| entry(view, *index) != entry(views[0], *index)));
-    indexes.truncate(ENTRIES_MAX);
+    // That one log is longer needs only one entry.
+    let is_conflict = |index: &u64| views.iter().all(|view| entry(view, *index).is_some());
+    let conflicts = indexes.iter().take_while(|index| is_conflict(index)).count();
+    indexes.truncate(ENTRIES_MAX.min(conflicts + 1));
     if indexes.is_empty() { Vec::from_iter(last) } else { indexes }
 }

@@ -70,7 +70,7 @@ fn each_counted_vote_has_a_row_and_a_heartbeat_has_none() {
     let (script, won) = election_with_a_copy();
     let lines = account(script, 13, "n1 has too few votes", &[won])(SAFETY);
     let expected = [
-        "1 10 ms n1 acts on the election timer; becomes candidate · T2; sends ask to n2, n3 ✕",
+        "1 10 ms n1 acts on the election timer; becomes candidate · T2; sends ask to n2, n3✕",
         "2 11 ms n2 receives ask from n1; sends vote to n1",
         "3 12 ms n1 receives vote from n2",
         "! 4 13 ms n1 receives vote from n2; it is a copy",
@@ -100,13 +100,14 @@ fn the_step_in_which_a_node_got_its_state_has_a_row() {
     script.view(ms(1), "n1", &[("x=1", 1, true)]);
     crash(&mut script, 2, "n2");
     let compact = script.timer(ms(5), "n1", "compact", 4);
-    script.view(ms(5), "n1", &[]);
+    script.view(ms(5), "n1", &[("x=0", 1, true)]);
     script.fact(ms(5), "n1", "compacted", (10, "{node} compacts."), Some(compact));
     script.timer(ms(6), "n1", "idle", 1);
     let read = script.timer(ms(9), "n1", "read", 3);
     let wrong = script.fact(ms(9), "n1", "missed", (90, "{node} misses x."), Some(read));
     let lines = account(script, 9, "x is lost", &[wrong])(SAFETY);
-    let expected = ["1 2 ms n2 loses power.", "2 5 ms n1 acts on the compact timer", "−[1] x=1"];
+    let expected =
+        ["1 2 ms n2 loses power.", "2 5 ms n1 acts on the compact timer", "−[1] x=1 · +[1] x=0"];
     assert_eq!(lines[..3], expected);
     assert!(!has(&lines, "idle"), "{lines:#?}");
 }
@@ -140,8 +141,8 @@ fn a_stuck_node_has_its_last_change_and_its_repetitions_once() {
     let expected = [
         "1 1 ms n2 loses power.",
         "! 2 10 ms n1 acts on the election timer; becomes candidate · T2",
-        "3 40 ms n1 acts on the retry timer; sends ask to n2 ✕",
-        "This happens 3 times from 20 ms on.",
+        "3 40 ms n1 acts on the retry timer; sends ask to n2✕",
+        "Steps of this kind occur 3 times from 20 ms on.",
     ];
     assert_eq!(lines, expected);
 }

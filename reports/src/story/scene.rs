@@ -6,8 +6,8 @@ use std::cell::OnceCell;
 
 use sim_engine::{
     Action, CauseGraph, Chain, ChainLink, DropCause, Duration, Ending, EventId, EventKind,
-    FaultView, How, Instant, Meaning, NodeId, NodeView, OpId, Operation, Outage, RoleClass,
-    Standing, Tone, Trace, TraceEvent,
+    FaultView, History, How, Instant, Meaning, NodeId, NodeView, OpId, Operation, Outage,
+    RoleClass, Standing, Tone, Trace, TraceEvent,
 };
 
 use super::detection::Detection;
@@ -150,6 +150,7 @@ pub(crate) struct Fired {
 #[derive(Clone, Debug)]
 pub(crate) struct Scene<'a> {
     pub(crate) trace: &'a Trace,
+    pub(crate) history: &'a History,
     pub(crate) messages: Vec<Message<'a>>,
     pub(crate) states: Vec<StateSpan>,
     pub(crate) downs: Vec<Down<'a>>,
@@ -195,6 +196,7 @@ impl<'a> Scene<'a> {
         let trace = &report.trace;
         let mut scene = Self {
             trace,
+            history: &report.outcome.history,
             messages: Vec::new(),
             states: Vec::new(),
             downs: Vec::new(),

@@ -53,3 +53,8 @@ fn the_chain_survives_random_faults() -> Result<(), TestError> {
     });
     test.run()
 }
+
+#[test]
+fn the_chain_survives_random_settings_and_late_messages() -> Result<(), TestError> {
+    Cluster::<Link>::new(3).seeds(0..20).randomize().run()
+}

@@ -57,7 +57,9 @@ pub(super) fn ending(scenario: &Scenario, is_lesson: bool) -> LessonText {
     let is_brief = is_lesson && std::io::stdout().is_terminal();
     // The argument of a user's file is its path.
     let is_of_course = is_lesson && scenario.argument() == scenario.label();
-    LessonText { has_result: is_lesson, is_title_the_result: false, is_brief, is_of_course }
+    let is_about_outage = scenario.file.tags.iter().any(|tag| tag == "outage");
+    let may_omit_outages = is_of_course && !is_about_outage;
+    LessonText { has_result: is_lesson, is_title_the_result: false, is_brief, may_omit_outages }
 }
 
 /// The report of a run with such an ending.

@@ -7,7 +7,7 @@ use partitura::run::{Prepared, prepare, recorded};
 use reports::Report;
 use reports::formats::{NamedWait, forget_setting, named_waits};
 use serde_json::{Value, json};
-use sim_engine::Duration;
+use sim_engine::{Duration, Instant};
 
 use crate::scenario::Scenario;
 
@@ -38,13 +38,36 @@ pub(super) fn keep(scenario: &Scenario, prepared: &Prepared, report: &mut Report
         return;
     }
     let seed = report.outcome.seed;
+    let mut refuted: Vec<&NamedWait> = Vec::new();
     for setting in settings {
-        let run = |change| Some((change, changed(scenario, prepared, setting, change, seed)?));
-        // Some settings are already as small as their system allows.
-        let twin = run(Change::Halve).or_else(|| run(Change::Double));
-        let mut own = waits.iter().filter(|wait| wait.setting == setting);
-        if !twin.is_some_and(|(change, twin)| own.all(|wait| follows(wait, change, &twin))) {
-            forget_setting(&mut report.trace, setting);
+        let twin = |change| changed(scenario, prepared, setting, change, seed);
+        let halved = twin(Change::Halve);
+        let mut doubled = None;
+        for wait in waits.iter().filter(|wait| wait.setting == setting) {
+            // The system can refuse the smaller value, or take a course without this outage.
+            let verdict = follows(wait, Change::Halve, halved.as_ref()).or_else(|| {
+                let doubled = doubled.get_or_insert_with(|| twin(Change::Double));
+                follows(wait, Change::Double, doubled.as_ref())
+            });
+            if verdict != Some(true) {
+                refuted.push(wait);
+            }
+        }
+    }
+    forget(report, &refuted);
+}
+
+fn forget(report: &mut Report, refuted: &[&NamedWait]) {
+    if refuted.is_empty() {
+        return;
+    }
+    for NamedWait { outage, setting, .. } in refuted {
+        forget_setting(&mut report.trace, setting, &(outage.time.start..=outage.time.end));
+    }
+    // A wait can end after its outage.
+    for left in named_waits(report) {
+        if refuted.iter().any(|wait| wait.outage == left.outage && wait.setting == left.setting) {
+            forget_setting(&mut report.trace, &left.setting, &(Instant::ZERO..=Instant::NEVER));
         }
     }
 }
@@ -81,8 +104,9 @@ fn scaled(value: &str, change: Change) -> Option<Value> {
     Some(json!(Duration::nanos(apply(length.as_nanos()))))
 }
 
-/// True if the outage of a wait changes as its setting does.
-fn follows(wait: &NamedWait, change: Change, twin: &Report) -> bool {
+/// Whether the outage of a wait changes as its setting does. `None` if the twin lacks that outage.
+fn follows(wait: &NamedWait, change: Change, twin: Option<&Report>) -> Option<bool> {
+    let twin = twin?;
     let own = &wait.outage;
     let outages = twin.outcome.outages(&twin.trace, twin.refusals);
     let alike = outages.iter().filter(|other| {
@@ -92,10 +116,10 @@ fn follows(wait: &NamedWait, change: Change, twin: &Report) -> bool {
     let after: u64 = alike.map(|outage| outage.length().as_nanos()).sum();
     let before = own.length().as_nanos();
     let least = wait.length.as_nanos() / SHARE_DIVISOR;
-    match change {
+    (after > 0).then_some(match change {
         Change::Halve => after + least < before,
         Change::Double => before + least < after,
-    }
+    })
 }
 
 #[cfg(test)]

@@ -17,7 +17,7 @@ const NUMBERS: [&str; 2] = ["msg_id", "in_reply_to"];
 const KINDS_MAX: usize = 1_000;
 
 /// A message.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Message {
     /// The sender according to the message. A server may forward that of a client unchanged.
     pub(super) src: String,
@@ -30,6 +30,13 @@ pub(crate) struct Message {
     /// The text, which keeps the order of fields and the digits of large numbers.
     line: String,
     has_id: bool,
+}
+
+/// Users see this as the fields of a message, so it has only what their program has written.
+impl fmt::Debug for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Message {{ body: {} }}", self.body)
+    }
 }
 
 impl Message {

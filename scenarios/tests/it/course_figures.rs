@@ -83,7 +83,7 @@ pub(crate) fn check_lesson(drawn: &Drawn) {
     if !scenario.file.has_figure() || !scenario.value()["figure"]["shows"].is_array() {
         return;
     }
-    assert!(!figure.svg.contains(r#"class="proof""#), "it is drawn as a failure");
+    assert!(!figure.svg.contains(r#"class="rows""#), "it is drawn as a failure");
     let panels = Panel::all(&figure.svg);
     let kinds = registry::find(prepared.protocol).unwrap().messages;
     let mut flaws = Vec::new();

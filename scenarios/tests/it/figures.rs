@@ -36,15 +36,12 @@ pub(crate) fn check_figure(drawn: &Drawn) {
     let text = terminal(report, false);
     let columns = text.lines().map(|line| line.chars().count()).max().unwrap_or(0);
     let lines = text.lines().count();
-    assert!(columns <= 100 && lines <= 90, "{lines} lines of {columns} columns");
+    // The rows of a failure have several lines each. `proofs.rs` checks them.
+    let has_rows = svg.contains(r#"class="rows""#);
+    let lines_max = if has_rows { 200 } else { 90 };
+    assert!(columns <= 100 && lines <= lines_max, "{lines} lines of {columns} columns");
     check_statements(&name, report, svg);
-    if svg.contains(r#"class="proof""#) {
-        // A proof has sentences and causes of its own. The whole run still has those of the story.
-        let whole = Report { detail: Detail::Full, ..report.clone() };
-        let svg = render(&whole, &Options::default()).svg;
-        check_captions(&name, &whole, &terminal(&whole, false), &svg);
-        check_chains(&name, &whole, &svg);
-    } else {
+    if !has_rows {
         check_captions(&name, report, &text, svg);
         check_chains(&name, report, svg);
     }
@@ -99,7 +96,7 @@ fn check_chains(name: &str, report: &Report, svg: &str) {
         assert!(witness.is_empty() || &chain.witness == witness, "{name}: {invariant}");
         has_links.get_or_insert(!chain.links.is_empty());
         let lines = reports::why(&report.trace, invariant);
-        assert!((1..=24).contains(&lines.len()), "{name}: {lines:?}");
+        assert!((1..=crate::proofs::ROWS_MAX).contains(&lines.len()), "{name}: {lines:?}");
         assert!(lines.last().is_some_and(|last| last.ends_with(why.as_str())), "{lines:?}");
     }
     let mut meanings = report.trace.events.iter().flat_map(|event| report.trace.meanings(event));

@@ -24,7 +24,7 @@ fn a_report_names_steps_settings_and_what_stays_wrong() {
         ("eureka-stale-list", "At the end, app still lists i1, down since 345000 ms."),
         ("eureka-stale-list", "app has received nothing since"),
         ("vrrp-killed", "lb1 keeps the address"),
-        ("vrrp-killed", "At the end, lb1 and lb2 both act as master."),
+        ("vrrp-killed", "At the end, lb1 and lb2 each act as master."),
         ("kafka-one-replica", "has no other replica replication.factor 1"),
         ("es-voter-erased", "a majority of the voters m, and the disk of m was erased"),
         ("es-short-checks", "leader_check.timeout 2s"),

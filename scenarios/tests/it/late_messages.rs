@@ -50,3 +50,67 @@ fn only_a_hold_ends_by_a_change() {
     let folder = with_rule(&json!({"drop": {"to": "n1", "until": "change"}}));
     assert_result(&folder, "s.json", 2, "only `hold` has the field `until`");
 }
+
+/// n1 streams a write to its replica n2 every 200 ms. The first message after 1 s is held.
+/// Returns the events of a run with one more step.
+fn on_connection(step: &Value) -> Vec<Value> {
+    let hold = json!({"hold": {"from": "n1", "to": "n2", "count": 1, "until": "change"}});
+    let config = json!({"repl_diskless_sync_delay": "0ms"});
+    let mut scenario = orders();
+    scenario["systems"] =
+        json!([{"name": "redis", "protocol": "redis-replication", "config": config}]);
+    scenario["nodes"] = json!([
+        {"names": ["n1", "n3"], "role": {"server": {}}},
+        {"name": "n2", "role": {"server": {"replica_of": "n1"}}},
+        {"name": "c1", "role": {"client": {"contact": "n1"}}},
+    ]);
+    scenario["workload"] =
+        json!([{"clients": "c1", "every": "200ms", "keys": ["x"], "mix": {"write": 1}}]);
+    scenario["chaos"] = Value::Null;
+    // A master that follows an empty server loses its writes.
+    scenario["expect"] = json!({"may-violate": ["acknowledged-writes-survive"]});
+    scenario["steps"] = json!([{"at": "1s", "do": hold}, step]);
+    let folder = Folder::new("late-messages");
+    folder.file("s.json", &scenario.to_string());
+    let (code, trace, notes) = folder.texts("s.json --no-files --export trace=-");
+    assert_eq!(code, 0, "{notes}");
+    trace.lines().map(|line| line.parse().unwrap()).collect()
+}
+
+/// The held message, and those that n1 sends to n2 behind it before 2 s.
+fn waiting(events: &[Value]) -> Vec<u64> {
+    let held = events.iter().find(|event| event["what"] == "held").unwrap();
+    let sent = events.iter().filter(|event| {
+        let is_on_link = event["what"] == "sent" && event["node"] == "n1" && event["to"] == "n2";
+        is_on_link && event["t_ms"].as_f64().unwrap() < 2000.0
+    });
+    let ids = sent.map(|event| event["id"].as_u64().unwrap());
+    let ids: Vec<u64> = ids.skip_while(|id| held["message"] != *id).collect();
+    assert!(ids.len() >= 3, "{ids:?}");
+    ids
+}
+
+/// Those of the messages that are `delivered` or `dropped` from 2 s on, in that order.
+fn ended(events: &[Value], what: &str, messages: &[u64]) -> Vec<u64> {
+    let is_late = |event: &Value| event["t_ms"].as_f64().unwrap() >= 2000.0;
+    let ends = events.iter().filter(|event| event["what"] == what && is_late(event));
+    ends.filter_map(|event| event["message"].as_u64()).filter(|id| messages.contains(id)).collect()
+}
+
+#[test]
+fn a_late_message_keeps_the_order_of_its_connection() {
+    let demote = json!({"admin": {"node": "n1", "command": "REPLICAOF n3"}});
+    let events = on_connection(&json!({"at": "2s", "do": demote}));
+    let messages = waiting(&events);
+    assert_eq!(ended(&events, "delivered", &messages), messages);
+}
+
+#[test]
+fn a_late_message_of_a_connection_does_not_reach_a_restarted_receiver() {
+    let crash = json!({"crash": {"node": "n2", "of": "process"}});
+    let events = on_connection(&json!({"at": "2s", "lasts": "100ms", "do": crash}));
+    let messages = waiting(&events);
+    let mut dropped = ended(&events, "dropped", &messages);
+    dropped.sort_unstable();
+    assert_eq!(dropped, messages);
+}

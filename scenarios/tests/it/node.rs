@@ -81,9 +81,8 @@ fn the_proof_of_a_lost_update_ends_with_the_read_that_lacks_it() {
         let options = "--no-files --nodes 1 --chaos crash --bin nodes/gossip.py";
         let output = folder.run(&format!("{SHORT} {options} {words}"));
         let text = String::from_utf8(output.stdout).unwrap();
-        let (_, why) = text.split_once("why eventual-visibility was violated").unwrap();
-        let (_, after_cause) = why.split_once(cause).expect(why);
-        assert!(after_cause.contains(read), "{why}");
+        let (_, after_cause) = text.split_once(cause).expect(&text);
+        assert!(after_cause.contains(read), "{text}");
     }
 }
 

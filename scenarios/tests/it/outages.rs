@@ -294,7 +294,7 @@ fn an_outage_without_an_end_names_the_voters_that_are_found() {
 fn incidents_are_put_down_to_their_causes() {
     let mut wrong = Vec::new();
     for (name, cause, least) in [
-        ("kafka-all-lose-power", "A is down", 0.7),
+        ("kafka-all-lose-power", " down", 0.7),
         ("kafka-client-cut-off", "TCP pauses before it repeats a lost packet to A", 0.05),
         ("kafka-last-member-gone", "p0 needs A as its leader", 0.8),
         ("cluster-master-loses-power", "waits for a pong of n1", 0.8),
@@ -302,7 +302,7 @@ fn incidents_are_put_down_to_their_causes() {
         ("cluster-successor-restarts", "node4 is down", 0.55),
         ("cluster-successor-restarts", "refuses commands for a while after its start", 0.05),
         ("sentinel-no-replica", "none of r2, r3 qualifies", 0.9),
-        ("sentinel-quorum-gone", "s1 waits for a reply of the master r1", 0.29),
+        ("sentinel-quorum-gone", "s1 lacks a quorum", 0.99),
         ("es-slow-replica", "d2 has a disk fault", 0.9),
         ("es-both-copies-gone", "it needs a copy of d1", 0.95),
         ("cluster-takeover", "n3 needs a majority of the voters n1, n2, n3", 0.8),

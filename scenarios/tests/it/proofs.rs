@@ -11,7 +11,7 @@ use sim_engine::{EventKind, Meaning};
 use crate::selection::is_protocol_selected;
 
 /// Twenty steps, and faults with their ends.
-const ROWS_MAX: usize = 45;
+pub(crate) const ROWS_MAX: usize = 45;
 
 fn failure(scenario: &str, system: &str, seed: u64, mutant: &str, invariant: &str) -> Report {
     let prepared = prepare(&Scenario::load(scenario).unwrap(), system, Some(mutant)).unwrap();

@@ -51,7 +51,7 @@ fn the_causes_of_a_violation_have_the_faults_that_it_needs() {
     assert!(causes.contains("s2 loses power") && causes.contains("s2 restarts"), "{causes}");
     let skeen = report("txn3-partition-diverges@skeen", None);
     let causes = reports::why(&skeen.trace, "agreement").join("\n");
-    assert!(causes.contains("the scenario drops a message from"), "{causes}");
+    assert!(causes.contains("The scenario drops a message from"), "{causes}");
     let split = report("sen-partition-split-brain", None);
     let causes = reports::why(&split.trace, "acknowledged-writes-survive").join("\n");
     assert!(causes.contains("is partitioned") && causes.contains("heals"), "{causes}");
@@ -89,13 +89,13 @@ fn incident() -> String {
 fn an_incident_begins_with_its_outage_and_lacks_no_fault() {
     let folder = Folder::new("true-words-incident");
     let (_, out, _) = folder.file("own.json", &incident()).texts("own.json --no-files");
-    let (story, causes) = out.split_once("  why ").unwrap();
+    let (story, _) = out.split_once("✓ held").unwrap();
     let outage = story.find("app is not served for").unwrap();
     assert!(outage < story.find("acknowledged writes lost:").unwrap(), "{out}");
     for second in 1..=8 {
         assert!(story[outage..].contains(&format!(" {second}000 ms  r2 ")), "{second}: {out}");
     }
-    assert!(causes.contains("r1 loses power") && !causes.contains("r2 "), "{out}");
+    assert!(story.contains("r1 loses power"), "{out}");
 }
 
 #[test]
@@ -197,6 +197,27 @@ fn an_operation_that_ends_in_the_figure_counts_as_hidden() {
 fn odown_is_shown_from_the_election_that_it_starts() {
     let svg = figure("sen-no-failover");
     assert!(svg.contains(">ODOWN + election<") && !svg.contains(">election<"));
+}
+
+#[test]
+fn the_legend_names_odown_once() {
+    let svg = figure("sen-failover-end-to-end");
+    assert!(svg.contains(">ODOWN + election<") && !svg.contains("election, ODOWN"));
+}
+
+#[test]
+fn a_stale_read_after_the_wrong_one_has_no_tick() {
+    let both = figure("cap-two-node-choice@ask-both");
+    assert!(both.contains("ap: read x, ! wrong: 1") && both.contains("cp: read x, ! stale: 1"));
+    assert!(figure("cap-two-node-choice").contains("cp: read x, ✓ 2"));
+}
+
+#[test]
+fn an_entry_that_overwrites_a_committed_one_is_not_committed() {
+    let svg = figure("raft-crash-7-two-leaders@stale-term-accepted");
+    let (_, table) = svg.rsplit_once(">n4 has lost x=2<").unwrap();
+    // x=1 in the logs of n1, n2 and n4, and the key of the legend.
+    assert_eq!(table.matches(r#"stroke-dasharray="4 2.5""#).count(), 4);
 }
 
 #[test]

@@ -51,6 +51,8 @@ struct Case {
     /// The first yes of each participant.
     voters: VecMap<NodeId, EventId>,
     prepared: Vec<NodeId>,
+    /// The participants that have acknowledged a PRE-COMMIT.
+    pre_committed: Vec<NodeId>,
     /// The participants to which the coordinator has sent its decision.
     told: Vec<NodeId>,
     /// When the coordinator began it, and when the last participant first voted yes.
@@ -204,6 +206,10 @@ impl Suspicions {
                 case.voters.entry(from).or_insert(sent);
                 return;
             }
+            Message::PreAck { txn, to: Decision::Commit, done: true } => {
+                slot(&mut self.cases, *txn).pre_committed.push(from);
+                return;
+            }
             Message::Commit(txn) | Message::Abort(txn) => {
                 let case = slot(&mut self.cases, *txn);
                 if case.plan.as_ref().is_some_and(|plan| plan.coordinator == from) {
@@ -252,7 +258,10 @@ impl Suspicions {
             }
             Fact::Decided { txn, why, .. } if ignores_silent_nodes(why) => {
                 let case = slot(cases, *txn);
-                if case.suspects(node, started, Timing::of(look)) {
+                // No late reply explains that a node overlooks its own state.
+                let ignores_itself =
+                    matches!(why, Reason::NonePreCommitted) && case.pre_committed.contains(&node);
+                if !ignores_itself && case.suspects(node, started, Timing::of(look)) {
                     case.limit.get_or_insert(SUSPICION);
                 }
             }

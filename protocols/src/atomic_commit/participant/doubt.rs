@@ -73,14 +73,17 @@ impl Participant {
 
     pub(super) fn on_doubt_max(&mut self, cx: &mut Cx<'_>, txn: Txn, out: &mut Out) {
         let Some(doubt) = self.doubts.get(txn) else { return };
+        let guess = match cx.config().heuristic {
+            Heuristic::Wait => None,
+            Heuristic::Commit => Some(Decision::Commit),
+            Heuristic::Rollback => Some(Decision::Abort),
+        };
+        if let Some(guess) = guess {
+            return self.apply_decision(cx, (txn, guess), Source::Unilateral, out);
+        }
         let waited = cx.monotonic() - doubt.since;
         out.emit(Fact::DoubtExceeded { txn, waited, was_down: doubt.recovering });
-        let guess = match cx.config().heuristic {
-            Heuristic::Wait => return out.set_timer(Alarm::DoubtMax(txn), cx.config().doubt_max),
-            Heuristic::Commit => Decision::Commit,
-            Heuristic::Rollback => Decision::Abort,
-        };
-        self.apply_decision(cx, (txn, guess), Source::Unilateral, out);
+        out.set_timer(Alarm::DoubtMax(txn), cx.config().doubt_max);
     }
 
     /// Sends inquiries to the coordinator and its backups and, with cooperative termination, to the

@@ -144,7 +144,8 @@ impl Grant {
                 }
             }
             Expire::Sent { number } if look.node == self.server => {
-                if look.sent().any(|(_, to, it)| to == self.client && is_result(it, number)) {
+                let mut replies = look.sent().filter(|(_, to, _)| *to == self.client);
+                if replies.any(|(_, _, reply)| is_result(reply, number)) {
                     self.expire = Expire::Executed;
                 }
             }

@@ -167,7 +167,7 @@ impl LogMatching {
                 let two = look.node_list().name(look.node);
                 let why = format!(
                     "{one} and {two} both have an entry of term {term} at log index {index}, but \
-                     their logs differ before it"
+                     their logs differ up to there"
                 );
                 self.evidence = different_logs(first, index, look);
                 return Err(Violation::new(why, [first.event, look.event]));

@@ -4,6 +4,7 @@ use sim_engine::NodeId;
 
 use super::{Cx, Leadership, Out, Role, Server};
 use crate::kit::Machine;
+use crate::raft::mutants::COUNT_OLD_ACKS;
 use crate::raft::state::{Durable, Membership};
 
 /// The state of a leader, with the parts of its server that it reads. Its functions cannot change
@@ -43,6 +44,7 @@ impl Server {
             self.on_higher_term(cx, from, term, out);
             return None;
         }
+        let term = if cx.mutant(COUNT_OLD_ACKS) { self.durable.term } else { term };
         // A reply from an earlier term describes a log that may have been overwritten since.
         let leader = self.as_leader().filter(|leader| leader.durable.term == term)?;
         // A removed member can still reply.

@@ -25,8 +25,8 @@ pub(super) struct WithDirtySnapshots<I> {
     condition: I,
     /// The end of the last SNAP that has reached each learner.
     received: VecMap<NodeId, Zxid>,
-    /// A learner that has just been told to cut into that SNAP.
-    cutting: Option<NodeId>,
+    /// The learners that have just been told to cut into that SNAP.
+    cutting: Vec<NodeId>,
     /// The servers whose history has begun with such a snapshot since then.
     dirty: BTreeSet<NodeId>,
     /// The facts of those servers.
@@ -37,10 +37,11 @@ pub(super) struct WithDirtySnapshots<I> {
 impl<I> WithDirtySnapshots<I> {
     /// A SNAP is stored only at NEWLEADER, so the disk decides whether the learner still has it.
     fn note_cut(&mut self, look: &Look<'_, ZabNode>) {
-        let Some(learner) = self.cutting.take() else { return };
-        let stored = look.durable(learner).snapshot.as_ref().map(|snapshot| snapshot.zxid);
-        if stored.as_ref() == self.received.get(&learner) {
-            self.dirty.insert(learner);
+        for learner in self.cutting.drain(..) {
+            let stored = look.durable(learner).snapshot.as_ref().map(|snapshot| snapshot.zxid);
+            if stored.as_ref() == self.received.get(&learner) {
+                self.dirty.insert(learner);
+            }
         }
     }
 }
@@ -71,7 +72,7 @@ impl<I: FactInvariant<ZabNode>> Invariant<ZabNode> for WithDirtySnapshots<I> {
             Message::Trunc { keep, .. }
                 if self.received.get(&delivery.to).is_some_and(|end| end > keep) =>
             {
-                self.cutting = Some(delivery.to);
+                self.cutting.push(delivery.to);
             }
             _ => {}
         }

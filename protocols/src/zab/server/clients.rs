@@ -104,7 +104,7 @@ impl Server {
                 client: session.client,
                 session: session.number,
             });
-            self.clients.watches.report(Change::Delete { path: *path }, zxid, out);
+            self.clients.watches.notify(Change::Delete { path: *path }, zxid, out);
         }
     }
 
@@ -283,7 +283,7 @@ impl Server {
     /// Reports an applied transaction: first to watches, then to the client that requested it.
     pub(super) fn answer(&mut self, cx: &mut Cx<'_>, txn: &Txn, answer: Answer, out: &mut Out) {
         // A client must receive the event before it can read the changed data.
-        self.clients.watches.report(txn.change, txn.zxid, out);
+        self.clients.watches.notify(txn.change, txn.zxid, out);
         let Some(session) = txn.session else { return };
         let Some(connection) = self.clients.of(session) else { return };
         if let Some(&(seq, call)) = connection.forwarded.front()

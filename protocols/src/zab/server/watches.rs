@@ -27,7 +27,7 @@ impl Watches {
     }
 
     /// Reports a change to the clients that watch the node or its parent.
-    pub(super) fn report(&mut self, change: Change, zxid: Zxid, out: &mut Out) {
+    pub(super) fn notify(&mut self, change: Change, zxid: Zxid, out: &mut Out) {
         use WatchKind::{Children, Data, Exists, Persistent};
         let (path, what, kinds): (_, _, &[WatchKind]) = match change {
             _ if self.0.is_empty() => return,
@@ -39,7 +39,7 @@ impl Watches {
         for kind in kinds {
             self.trigger((*kind, path), what, zxid, out);
         }
-        self.report_to_ancestors(path, what, zxid, out);
+        self.notify_ancestors(path, what, zxid, out);
         if let Some(parent) = path.parent().filter(|_| what != Watched::Changed) {
             // The list of an operation begins to exist with its first child.
             for kind in [Exists, Children, Persistent] {
@@ -49,7 +49,7 @@ impl Watches {
     }
 
     /// The event of a recursive watch names the node that has changed, once for each client.
-    fn report_to_ancestors(&self, path: Path, what: Watched, zxid: Zxid, out: &mut Out) {
+    fn notify_ancestors(&self, path: Path, what: Watched, zxid: Zxid, out: &mut Out) {
         let ancestors = std::iter::successors(Some(path), |below| below.parent());
         let watchers = ancestors.filter_map(|above| self.0.get(&(WatchKind::Recursive, above)));
         let watch = (WatchKind::Recursive, path);

@@ -1,11 +1,14 @@
 //! Client operations: a box from invocation to completion, with the outcome.
 
+use std::collections::BTreeSet;
+
 use sim_engine::{
     Ending, EventId, EventKind, Instant, Meaning, NodeId, Operation, Reply, TraceEvent,
 };
 
 use crate::figure::choose::streams::lost_writes;
 use crate::figure::layout::{Frame, Home, Label, Mark, OP_HALF, OpBox, OpEnd, Rank, Tag, along};
+use crate::measure::stale_replies;
 use crate::report::{violations, wrong_reply};
 use crate::story::{Fate, Op, Scene};
 use crate::svg::{Font, Px, Rect, Token, cut};
@@ -16,6 +19,7 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let mut marks = Vec::new();
     let wrong: Vec<EventId> =
         violations(scene.trace).filter_map(|(event, _)| wrong_completion(scene, event)).collect();
+    let stale = later_stale_reads(scene, &wrong);
     let lost = lost_writes(scene);
     for index in &frame.chosen.ops {
         let op = &scene.ops[*index];
@@ -30,6 +34,9 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
             Some((_, event, Ending::Ok(reply))) if wrong.contains(&event) => wrong_ending(reply),
             _ if lost.contains(index) => {
                 (OpEnd::Wrong, "! ok, but lost".to_owned(), "! lost".to_owned())
+            }
+            Some((_, event, Ending::Ok(reply))) if stale.contains(&event) => {
+                (OpEnd::Wrong, format!("! stale: {reply}"), format!("! {reply}"))
             }
             _ => ending(op),
         };
@@ -64,6 +71,16 @@ fn wrong_completion(scene: &Scene<'_>, violation: &TraceEvent) -> Option<EventId
     let Fate::Arrived { at: arrival, .. } = reply.fate else { return None };
     let mut ends = scene.ops.iter().filter(|op| op.client == client).filter_map(|op| op.end);
     ends.find(|(at, ..)| *at == arrival).map(|(_, completion, _)| completion)
+}
+
+/// The completions of the stale reads from the first one on that is `wrong`. An invariant reports
+/// only one reply, and a tick would set the others apart as correct.
+fn later_stale_reads(scene: &Scene<'_>, wrong: &[EventId]) -> BTreeSet<EventId> {
+    if wrong.is_empty() {
+        return BTreeSet::new();
+    }
+    let stale = stale_replies(&scene.history.operations);
+    stale.into_iter().skip_while(|reply| !wrong.contains(reply)).collect()
 }
 
 /// The outcome of an operation, with its long and its short text.

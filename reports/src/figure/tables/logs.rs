@@ -62,6 +62,7 @@ pub(super) fn fill(
     let has_epoch = scene.is_declared(&Meaning::EntriesShowEpoch);
     let shown = |cell: &Cell| {
         let has_value = has_epoch || !size.is_terse || mentioned.contains(&cell.index);
+        let is_inherited = !has_versions && shot.inherited.contains(&entry(cell));
         SnapshotCell::Entry {
             index: cell.index,
             value: if has_value && !is_omitted(scene, cell) {
@@ -71,7 +72,7 @@ pub(super) fn fill(
             },
             epoch: cell.epoch,
             sign: if has_epoch { String::new() } else { entry_sign(scene, cell.epoch) },
-            committed: cell.committed || committed.contains(&entry(cell)),
+            committed: (cell.committed && !is_inherited) || committed.contains(&entry(cell)),
         }
     };
     let rows = shot.nodes.iter().enumerate().map(|(line, (id, log))| {

@@ -27,6 +27,8 @@ pub(crate) struct Shot {
     pub(super) snapshots: BTreeMap<NodeId, u64>,
     /// The committed entries, if a node has a snapshot.
     pub(super) decided: BTreeSet<Entry>,
+    /// The entries that a node marks as committed only because it has overwritten such an entry.
+    pub(super) inherited: BTreeSet<Entry>,
     /// The log index that the text describes.
     pub(super) difference: Option<u64>,
     /// Named values, if the nodes have no log.
@@ -153,6 +155,9 @@ fn shot(scene: &Scene<'_>, at: Instant, when: &str) -> Shot {
     }
     if !shot.snapshots.is_empty() {
         shot.decided = committed(scene, at);
+    }
+    if scene.violation.is_some() {
+        (_, shot.inherited) = commit_marks(scene, at);
     }
     Shot { difference: difference(scene, &shot), ..shot }
 }
@@ -307,8 +312,17 @@ fn divergence(views: &BTreeMap<NodeId, &NodeView>) -> usize {
 
 /// All entries known to be committed at a time.
 pub(crate) fn committed(scene: &Scene<'_>, upto: Instant) -> BTreeSet<Entry> {
+    commit_marks(scene, upto).0
+}
+
+/// The committed entries, and those with an inherited mark: a follower that overwrites a committed
+/// entry keeps its commit index, which then covers an entry that nobody has committed.
+fn commit_marks(scene: &Scene<'_>, upto: Instant) -> (BTreeSet<Entry>, BTreeSet<Entry>) {
     let mut committed = BTreeSet::new();
+    let mut inherited = BTreeSet::new();
     let mut logs: BTreeMap<NodeId, &[Cell]> = BTreeMap::new();
+    // The highest index that each node has marked as committed.
+    let mut marked: BTreeMap<NodeId, u64> = BTreeMap::new();
     let views = scene.views.iter().zip(&scene.holdings);
     for ((node, at, view), holding) in views.filter(|(_, holding)| holding.at <= upto) {
         let known = view.cells.iter().rev().filter(|cell| cell.committed).take(64);
@@ -319,11 +333,24 @@ pub(crate) fn committed(scene: &Scene<'_>, upto: Instant) -> BTreeSet<Entry> {
             while earlier.next_if(|old| old.index > cell.index).is_some() {}
             earlier.peek() != Some(cell)
         };
-        committed.extend(known.filter(is_new).map(entry));
+        let highest = marked.entry(*node).or_default();
+        for cell in known.clone().filter(is_new) {
+            let is_inherited = scene.violation.is_some()
+                && cell.index <= *highest
+                && has_index(&committed, cell.index)
+                && !leads(scene, *node, *at);
+            let entries = if is_inherited { &mut inherited } else { &mut committed };
+            entries.insert(entry(cell));
+        }
+        *highest = known.map(|cell| cell.index).fold(*highest, u64::max);
         let compacted = compacted(before, view, holding.commit_index().unwrap_or(0));
         committed.extend(compacted.filter(|_| leads(scene, *node, *at)).map(entry));
     }
-    committed
+    (committed, inherited)
+}
+
+fn has_index(entries: &BTreeSet<Entry>, index: u64) -> bool {
+    entries.range((index, String::new(), 0)..).next().is_some_and(|entry| entry.0 == index)
 }
 
 /// The entries that a node has compacted since its previous view. A leader commits them first,

@@ -2,10 +2,10 @@
 
 use sim_engine::{Caption, Detail, EventKind, NodeId};
 
-use super::Part;
 use super::faults::{Hindrance, Hop};
 use super::reason::{Kind, Reason};
 use super::walk::Walk;
+use super::{Part, standstill};
 use crate::story::{Fate, Window};
 
 /// Gives the waits of the client and of its server to the fault that keeps that server from
@@ -26,7 +26,11 @@ fn stalled(walk: &Walk<'_, '_>, part: &Part) -> Option<Part> {
     }
     let fault = loss_of_request(walk, server, part.span)?;
     let span = Window { from: fault.from.max(part.span.from), to: fault.to.min(part.span.to) };
-    let reason = without_majority(walk, server, span).unwrap_or_else(|| fault.reason.clone());
+    // The server can report its lack long after the fault has caused it.
+    let lasting = Window { from: fault.from, to: fault.to.min(walk.scene.trace.end) };
+    let lack = standstill::lack_of(walk.scene, server, lasting);
+    let lack = lack.or_else(|| without_majority(walk, server, span));
+    let reason = lack.unwrap_or_else(|| fault.reason.clone());
     Some(Part { span, reason })
 }
 

@@ -1,19 +1,41 @@
 //! While most voters are down, an outage has their lack as its reason, and not one of them.
 
-use sim_engine::{Detail, Meaning, NodeId, TraceEvent, Wait};
+use sim_engine::{Caption, Detail, Instant, Meaning, NodeId, TraceEvent, Wait};
 
 use super::Part;
 use super::faults::Hindrance;
 use super::landmarks::is_open_lack;
-use super::reason::Reason;
+use super::reason::{Kind, Reason};
 use super::walk::Walk;
 use crate::story::Window;
 
 /// If a part blames a voter that is down, gives the time without a majority to what a node has
 /// lacked meanwhile.
 pub(super) fn split(walk: &Walk<'_, '_>, part: Part) -> Vec<Part> {
-    let Some(lack) = lack_during(walk, &part) else { return vec![part] };
-    part.around(lack)
+    match lack_during(walk, &part).or_else(|| down_together(walk, &part)) {
+        Some(inner) => part.around(inner),
+        None => vec![part],
+    }
+}
+
+/// If servers of one kind return at the same time, any of them may have ended the outage.
+fn down_together(walk: &Walk<'_, '_>, part: &Part) -> Option<Part> {
+    let Window { from, to } = part.span;
+    let faults = &walk.landmarks.hindrances;
+    let blamed = faults.iter().find(|it| it.overlaps(from, to) && it.reason == part.reason)?;
+    let node = part.reason.subject().filter(|node| blamed.is_down(*node))?;
+    let node_list = &walk.scene.trace.node_list;
+    let is_alike = |other: &NodeId| {
+        let is_with_it =
+            |it: &Hindrance<'_>| it.is_down(*other) && it.from <= from && it.to == blamed.to;
+        node_list.node_spec(*other).kind == node_list.node_spec(node).kind
+            && faults.iter().any(is_with_it)
+    };
+    let mut nodes: Vec<NodeId> = node_list.ids().filter(is_alike).collect();
+    let last = nodes.pop().filter(|_| !nodes.is_empty() && blamed.to != Instant::NEVER)?;
+    let values = vec![("others", Detail::Nodes(nodes))];
+    let what = Caption { template: "{others} and {node} are down", values };
+    Some(Part { span: part.span, reason: Reason::captioned(walk.scene, Kind::Fault, last, what) })
 }
 
 fn lack_during(walk: &Walk<'_, '_>, part: &Part) -> Option<Part> {

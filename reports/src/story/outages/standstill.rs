@@ -266,7 +266,13 @@ fn obstacle<'a>(
         let events = scene.events_between(window.from, window.to);
         events.flat_map(|event| obstacles_of(scene, event).map(move |found| (event, found)))
     };
-    let (last, obstacle) = declared(searched).max_by_key(|(_, found)| found.is_lack())?;
+    // A node that has led since then has found what it lacked.
+    let is_outdated = |(event, found): &(&TraceEvent, Obstacle<'_>)| {
+        let mut since = scene.states.iter().filter(|it| event.at < it.from && it.from <= span.from);
+        found.is_lack() && since.any(|state| Some(state.node) == event.node && state.standing.leads)
+    };
+    let current = declared(searched).filter(|found| found.0.at >= span.from || !is_outdated(found));
+    let (last, obstacle) = current.max_by_key(|(_, found)| found.is_lack())?;
     let first = declared(span).find(|(_, found)| found.is_like(obstacle));
     Some((obstacle.reason(scene), first.map_or(last, |(event, _)| event)))
 }

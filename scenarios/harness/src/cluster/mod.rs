@@ -62,6 +62,7 @@ pub struct Cluster<S> {
     seeds: Range<u64>,
     sets: Vec<String>,
     mutant: Option<&'static str>,
+    randomizes: bool,
     out: Option<PathBuf>,
 }
 
@@ -80,6 +81,7 @@ impl<S: Server> Cluster<S> {
             seeds: 0..100,
             sets: Vec::new(),
             mutant: None,
+            randomizes: false,
             out: None,
         }
     }
@@ -202,6 +204,11 @@ impl<S: Server> Cluster<S> {
         Self { mutant: Some(name), ..self }
     }
 
+    /// Lets each seed draw the network, the kinds of faults and late messages, too.
+    pub fn randomize(self) -> Self {
+        Self { randomizes: true, ..self }
+    }
+
     /// Sets the folder for failures; the default is `partitura-out/failures`.
     pub fn out(self, folder: impl Into<PathBuf>) -> Self {
         Self { out: Some(folder.into()), ..self }
@@ -249,6 +256,9 @@ impl<S: Server> Cluster<S> {
         let mut test = Test::of_code(&scenario, cure).seeds(self.seeds.clone());
         if let Some(mutant) = self.mutant {
             test = test.mutant(mutant);
+        }
+        if self.randomizes {
+            test = test.randomize();
         }
         if let Some(folder) = &self.out {
             test = test.out(folder);

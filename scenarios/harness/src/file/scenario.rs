@@ -40,6 +40,7 @@ pub struct ScenarioFile {
     pub(crate) lesson: String,
     /// Words by which `list` and `test` find it. With `slow`, `test` runs it only
     /// with `--slow`. With `any-size`, its texts are kept if `--set` changes the number of nodes.
+    /// With `outage`, a lesson of the catalog prints its outages although it does not draw them.
     #[serde(default)]
     pub tags: Vec<String>,
     /// The systems to run. Several systems run one by one, with the same steps and workload, and

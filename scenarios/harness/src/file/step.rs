@@ -146,7 +146,7 @@ pub enum ActionFile {
         command: Value,
     },
     /// Holds matching messages that are sent from now on, until a step `release` or the change in
-    /// `until`.
+    /// `until`. On a connection, later messages wait behind a held one.
     Hold(ChooseFile),
     /// Drops matching messages that are sent from now on. A connection repeats a dropped message,
     /// and its later messages of all kinds wait behind that one until it passes, or until the

@@ -40,8 +40,8 @@ pub(super) fn write_report(
             let deadline = (!violated.expected).then_some(deadline);
             let file = violated.failure.as_ref()?;
             let shown = guarded(|| show(folder, file, workers, deadline));
-            let noted = |problem| writeln!(notes, "no figure in the report: {problem}");
-            let (shown, rows) = shown.map_err(noted).ok()?;
+            let tell = |problem| writeln!(notes, "no figure in the report: {problem}");
+            let (shown, rows) = shown.map_err(tell).ok()?;
             if let Some(rows) = rows.filter(|_| !violated.expected) {
                 if all_rows.is_empty() {
                     let _infallible = writeln!(notes, "\n{}\n{rows}", shown.violation);

@@ -51,6 +51,12 @@ fn collect_keys(value: &Value, path: &str, levels: usize, keys: &mut BTreeSet<St
     keys.insert(format!("{path}: {kind}"));
 }
 
+/// An optional key whose value was wrong: this outage has no majority, and waits for no setting.
+/// `outages.rs` reads the key in other runs.
+fn is_corrected(command: &str, key: &str) -> bool {
+    command.starts_with("split-brain ") && key.ends_with("outages[].parts[].setting: string")
+}
+
 #[test]
 fn json_outputs_keep_their_keys_and_types() {
     for release in Release::with("outputs.json") {
@@ -71,7 +77,8 @@ fn json_outputs_keep_their_keys_and_types() {
                 Some(path) => keys.iter().any(|found| found.starts_with(path)),
                 None => keys.contains(key),
             };
-            let lost: Vec<_> = output.keys.iter().filter(|key| !is_kept(key)).collect();
+            let is_lost = |key: &&String| !is_kept(key) && !is_corrected(&output.command, key);
+            let lost: Vec<_> = output.keys.iter().filter(is_lost).collect();
             assert!(lost.is_empty(), "{}: {lost:?}", output.command);
         }
     }

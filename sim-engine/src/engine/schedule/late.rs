@@ -11,8 +11,8 @@ use crate::protocol::node::{HoldUntil, Node, Payload};
 /// The holds that end by themselves, and their messages.
 #[derive(Clone, Debug, Default)]
 pub(in crate::engine) struct LateMessages {
-    /// Copies of the filters of those steps, newest first.
-    rules: Vec<(Filter, HoldUntil)>,
+    /// Copies of the filters of all holds, newest first. A plain one can take a message first.
+    rules: Vec<(Filter, Option<HoldUntil>)>,
     held: Vec<LateMessage>,
 }
 
@@ -55,12 +55,11 @@ impl LateMessage {
 }
 
 impl<N: Node> Simulation<N> {
-    /// Notes the filter that a step has just added, if its hold ends by itself.
-    pub(super) fn note_late_hold(&mut self, step: u32) {
-        if let Some(until) = self.node_list.holds_until.get(&step)
-            && let Some(filter) = self.network.filters.first()
-        {
-            self.plan.late.rules.insert(0, (filter.clone(), *until));
+    /// Notes the filter that a step `hold` has just added.
+    pub(super) fn note_hold(&mut self, step: u32) {
+        if let Some(filter) = self.network.filters.first() {
+            let until = self.node_list.holds_until.get(&step).copied();
+            self.plan.late.rules.insert(0, (filter.clone(), until));
         }
     }
 
@@ -78,6 +77,7 @@ impl<N: Node> Simulation<N> {
         if rules[position].0.use_up() {
             rules.remove(position);
         }
+        let Some(until) = until else { return };
         let sender = self.state_of(from);
         let receiver = self.state_of(to);
         self.plan.late.held.push(LateMessage { index, id, until, from, to, sender, receiver });

@@ -150,7 +150,11 @@ impl<N: Node> Simulation<N> {
             self.shorten_timers(limit, event);
         }
         let changed = if is_complete { self.apply_action(&step.action, event) } else { 0 };
-        self.note_late_hold(step_index);
+        if is_complete
+            && matches!(&step.action, Action::Direct(rule) if rule.action == crate::FilterAction::Hold)
+        {
+            self.note_hold(step_index);
+        }
         if (changed == 0 || no_node_is_bound)
             && !step.may_miss
             && !self.plan.idle.contains(&step_index)

@@ -15,7 +15,14 @@ impl Draw<'_> {
     /// them; those that are left arrive when the faults end.
     pub(super) fn late_messages(&mut self, servers: &[String]) {
         let (from, until) = self.window();
-        if until <= from + 1 || !(self.is(PERCENT) && self.may_inject(&["reorder"])) {
+        if until <= from + 1 || !self.is(PERCENT) {
+            return;
+        }
+        // Only its file says which faults a program of a user survives.
+        let kinds = self.scenario.value()["chaos"]["kinds"].as_array();
+        let is_in_file = kinds.is_some_and(|kinds| kinds.iter().any(|kind| kind == "reorder"));
+        let is_wanted = self.entry.survives.is_empty() && is_in_file;
+        if !is_wanted && !self.may_inject(&["reorder"]) {
             return;
         }
         // Without a kind, the most frequent messages are held.
