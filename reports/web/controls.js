@@ -1,5 +1,8 @@
 // Buttons and keys.
 
+/** The commands that would show the answer to a question. */
+const REVEALING = ["questions", "whatIf", "goOn", "predict", "whole"];
+
 class Controls {
   /** @type {Map<string, { key: string, action: () => unknown, element: HTMLElement }>} */
   commands = new Map();
@@ -12,12 +15,14 @@ class Controls {
   steps = html("span", { id: "steps" });
   scrubber = html("input", { type: "range", min: 0, "aria-label": WORDS.scrubber });
 
-  /** @param {Player} player @param {Playback} playback @param {ChangeForm} form */
-  constructor(player, playback, form) {
+  /** @param {Player} player @param {Playback} playback @param {ChangeForm} form
+   * @param {Questions} questions */
+  constructor(player, playback, form, questions) {
     const move = (/** @type {number} */ by) => () => player.goToEvent(player.position.event + by);
     this.player = player;
     this.playback = playback;
     this.form = form;
+    this.questions = questions;
     this.element = html(
       "nav",
       { "aria-label": WORDS.controls },
@@ -34,6 +39,8 @@ class Controls {
       this.add("otherRun", "r", () => this.switchRun()),
       this.add("live", "n", () => this.switchLive()),
       form.whatIf.isAvailable ? this.add("whatIf", "w", () => this.switchWhatIf()) : "",
+      form.whatIf.isAvailable ? this.add("goOn", "g", () => this.goOn()) : "",
+      questions.all.length ? this.add("questions", "q", () => questions.goTo(1)) : "",
       this.add("predict", "p", () => this.switchPredict()),
       this.add("whole", "f", () => this.showWhole(this.toggle("whole"))),
       this.add("link", "l", () => this.copyLink()),
@@ -84,16 +91,28 @@ class Controls {
     const hasViolation = views.some((view) => view.run.data.chains.length);
     this.commands.get("violation")?.element.toggleAttribute("hidden", !hasViolation);
     this.commands.get("otherRun")?.element.toggleAttribute("hidden", views.length < 2);
+    for (const name of REVEALING) this.commands.get(name)?.element.toggleAttribute("hidden", !this.allows(name));
+  }
+
+  /** @param {string} name */
+  allows(name) {
+    return !this.questions.number || !REVEALING.includes(name);
+  }
+
+  /** The nodes of a run that goes on can be clicked at once. */
+  goOn() {
+    if (!this.switches.has("whatIf")) this.switchWhatIf();
+    this.form.whatIf.goOn();
   }
 
   /** @param {KeyboardEvent} press */
   onKey(press) {
     const target = /** @type {Element} */ (press.target);
     const key = press.key.length === 1 ? press.key.toLowerCase() : press.key;
-    const isNative = target.closest("dialog, select") || (key === " " && target.matches("button, [type=checkbox]"))
+    const isNative = target.closest("dialog, select, #number") || (key === " " && target.matches("button, [type=checkbox]"))
       || (target === this.scrubber && key.startsWith("Arrow"));
     if (isNative || press.ctrlKey || press.metaKey || press.altKey) return;
-    const command = [...this.commands.values()].find((command) => command.key === key);
+    const [, command] = [...this.commands].find(([name, other]) => other.key === key && this.allows(name)) ?? [];
     if (command) command.action();
     else if (/^\d$/.test(key)) this.player.goToStep(Number(key));
     else return;
@@ -126,10 +145,8 @@ class Controls {
   /** @param {boolean} isOn */
   showLive(isOn) {
     this.toggle("live", isOn);
-    for (const view of this.player.views) {
-      view.show(this.player.frame(view.run));
-      view.alignRows();
-    }
+    for (const view of this.player.views) view.showPlayhead(this.player.frame(view.run));
+    this.player.fit();
   }
 
   switchWhatIf() {
@@ -148,7 +165,8 @@ class Controls {
   withdrawWhatIf() {
     this.toggle("whatIf", false);
     this.commands.get("whatIf")?.element.replaceWith(html("small", { id: "behind" }, fill(WORDS.whatIf.failed, WORDS.whatIf.otherVersion)));
-    this.commands.delete("whatIf");
+    this.commands.get("goOn")?.element.remove();
+    for (const name of ["whatIf", "goOn"]) this.commands.delete(name);
   }
 
   switchRun() {

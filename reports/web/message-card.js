@@ -7,7 +7,8 @@ class MessageCard {
   show(run, message, actions) {
     const { label, from, to, sent, end, isLost, body } = message;
     const ending = isLost ? WORDS.card.lost : WORDS.card.delivered;
-    const fate = end > run.last ? WORDS.card.open : ending;
+    const open = document.body.matches(".asking") ? WORDS.card.inFlight : WORDS.card.open;
+    const fate = end > run.last ? open : ending;
     const times = [sent, Math.min(end, run.last)].map((event) => timeText(run.times[event]));
     this.element.replaceChildren(
       html("h2", {}, fill(WORDS.message, label, from, to)),

@@ -41,6 +41,7 @@ class Network {
     this.taken.push(...dots.map(({ x, y }) => ({ x, y, width: 14, height: 14 })));
     this.picture.replaceChildren(
       ...(this.isDetailed ? this.links(state) : []),
+      ...this.walls(state),
       ...nodes.map((name) => this.node(name, state, timers, time)),
       ...roles,
       ...dots.map((dot) => this.arrowhead(dot)),
@@ -57,6 +58,20 @@ class Network {
       if (this.run.isParted(state, [from, to]) || (hasClient && !isBroken)) return [];
       const [start, end] = [this.place(from), this.place(to)];
       return wire([from, to], `M${start.x} ${start.y}L${end.x} ${end.y}`, isBroken);
+    }));
+  }
+
+  /** A wall between each two neighbors that a partition separates. @param {State} state */
+  walls(state) {
+    const { nodes } = this.run.data;
+    const borders = [...nodes.keys()].filter((i) => this.run.isParted(state, [nodes[i], nodes[(i + 1) % nodes.length]]));
+    const sides = new Set(nodes.map((name) => this.run.sideOf(state.faults, name)).filter(Boolean));
+    // If a side is scattered around the circle, walls to the center would cross its links.
+    const inner = borders.length > sides.size ? 0.8 * FIELD.radius : 0;
+    return borders.map((i) => svg("path", {
+      class: "wall",
+      d: `M0 ${-inner}V${-1.3 * FIELD.radius}`,
+      transform: `rotate(${(360 * (i + 0.5)) / nodes.length})`,
     }));
   }
 
@@ -119,13 +134,12 @@ class Network {
   /** A lost message ends halfway. Each direction has its side of the link.
    * @param {Message} message @param {number} time @returns {Dot} */
   dot(message, time) {
-    const { from, to, sent, end, isLost } = message;
+    const { from, to, isLost } = message;
     const [start, goal] = [this.place(from), this.place(to)];
     const [dx, dy] = [goal.x - start.x, goal.y - start.y];
     const length = Math.hypot(dx, dy) || 1;
     const margin = Math.min(0.4, (this.nodeRadius + 6) / length);
-    const times = [this.run.times[sent], this.run.times[end] ?? 2 * this.run.data.end];
-    const share = interpolate(times, [margin, isLost ? 0.5 : 1 - margin], time);
+    const share = interpolate(this.run.flightOf(message), [margin, isLost ? 0.5 : 1 - margin], time);
     const x = start.x + share * dx - (5 * dy) / length;
     const y = start.y + share * dy + (5 * dx) / length;
     return { message, x, y, turn: (Math.atan2(dy, dx) * 180) / Math.PI, others: 0 };

@@ -59,7 +59,9 @@ class Panel {
       const isEarly = hasGround && (!isOnLane || before instanceof SVGCircleElement);
       const x = box.x + (isEarly ? box.width / 2 - LABEL_LEAD : box.width + 10);
       const element = svg("g", { class: box.y > this.bottom ? "below" : "" });
-      return { element, parts, x: box.x + box.width < this.xs[0] ? 0 : x };
+      const step = text.closest(".step") ? Number(text.textContent) : 0;
+      const about = { text: text.textContent ?? "", step, center: box.x + box.width / 2 };
+      return { element, parts, ...about, x: box.x + box.width < this.xs[0] ? 0 : x };
     });
   }
 
@@ -157,10 +159,11 @@ class Panel {
   }
 
   /** @param {Message} message @param {number} time */
-  dot({ id, from, to, label, sent, end, isLost }, time) {
+  dot(message, time) {
+    const { id, from, to, label, isLost } = message;
     const [y1, y2] = [this.lanes.get(from), this.lanes.get(to)];
     if (!y1 || !y2) return [];
-    const ends = [this.run.times[sent], this.run.times[Math.min(end, this.run.last)]];
+    const ends = this.run.flightOf(message);
     const scale = (/** @type {number} */ at) => (this.contains(time) ? this.x(at) : at);
     const cy = interpolate(ends.map(scale), [y1, isLost ? (y1 + y2) / 2 : y2], scale(time));
     const title = svg("title", {}, fill(WORDS.message, label, from, to));

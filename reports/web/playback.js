@@ -11,10 +11,11 @@ const AUTOMATIC = { message: 0.8, run: 12, lead: 10, prelude: 1 };
 
 /** The time after playing for a while at the automatic speed: slowly while a message is in flight
  * that is not routine, otherwise fast until the next one is sent.
- * @param {Run} run @param {number} time @param {number} seconds @param {number} begin Of the figure. */
-function advanceAutomatically(run, time, seconds, begin) {
+ * @param {Run} run @param {number} time @param {number} seconds @param {number} begin Of the figure.
+ * @param {number} length Of the run, before the reader lengthened it. */
+function advanceAutomatically(run, time, seconds, begin, length) {
   const slowly = time + (seconds * run.usualDelay) / AUTOMATIC.message;
-  const fast = time + (seconds * run.data.end) / AUTOMATIC.run;
+  const fast = time + (seconds * length) / AUTOMATIC.run;
   if (time < begin) return Math.min(begin, Math.max(fast, time + (seconds * begin) / AUTOMATIC.prelude));
   const opening = run.times[run.data.story[0]?.event ?? 0] - AUTOMATIC.lead * run.usualDelay;
   if (time < Math.floor(opening)) return Math.min(fast, opening);
@@ -27,7 +28,7 @@ function advanceAutomatically(run, time, seconds, begin) {
   return Math.max(slowly, Math.min(fast, next ? run.times[next.sent] : Infinity));
 }
 
-/** Dispatches `switch` when it begins or ends playing. */
+/** Dispatches `switch` when it begins or ends playing, and `end` when it has played to the end. */
 class Playback extends EventTarget {
   isPlaying = false;
   /** True during its own moves; any other move ends playing. */
@@ -39,6 +40,8 @@ class Playback extends EventTarget {
     new Option(WORDS.speeds.steps, "steps"),
     ...SPEEDS.map((millis) => new Option(
       millis === 1000 ? WORDS.speeds.real : fill(WORDS.speeds.fixed, millis), `${millis}`)));
+  /** The length of the longest run of the page. A run that goes on keeps its speed. */
+  length = Infinity;
 
   /** @param {Player} player */
   constructor(player) {
@@ -104,6 +107,7 @@ class Playback extends EventTarget {
       // A hidden page gets no frames; it continues where it was.
       const seconds = Math.max(0, Math.min(now - previous, 250)) / 1000;
       if (this.move(() => this.advance(seconds))) this.nextFrame(now);
+      else this.dispatchEvent(new Event("end"));
     });
   }
 
@@ -112,7 +116,7 @@ class Playback extends EventTarget {
     const { run, time } = this.player;
     const isAutomatic = this.speed.value === "automatic";
     this.player.goToTime(isAutomatic
-      ? advanceAutomatically(run, time, seconds, this.begin)
+      ? advanceAutomatically(run, time, seconds, this.begin, Math.min(run.data.end, this.length))
       : time + seconds * Number(this.speed.value) * 1e6);
     return this.player.time < run.data.end;
   }

@@ -40,10 +40,10 @@ class Player extends EventTarget {
     return mode === "story" ? index : this.run.data.story.findLastIndex((s) => s.event <= event) + 1;
   }
 
-  /** Step 0 shows the finished picture, unless the reader hides the future or changes the run. */
+  /** Step 0 shows the finished picture, unless the future is hidden or the reader changes the run. */
   get isOverview() {
     const { mode, index } = this.position;
-    return mode === "story" && index === 0 && !document.body.matches(".predict, .whatIf");
+    return mode === "story" && index === 0 && !document.body.matches(".predict, .whatIf, .asking");
   }
 
   /** @param {Run[]} runs */
@@ -55,7 +55,15 @@ class Player extends EventTarget {
     // Figures of different widths get the same scale.
     const widths = this.views.map(({ figure }) => `minmax(0, ${figure.viewBox.baseVal.width}fr)`);
     this.stages.style.setProperty("--columns", widths.join(" "));
-    for (const view of this.views) view.alignRows();
+    for (const view of this.views) view.fit();
+  }
+
+  /** Adapts the views to a new size or layout. */
+  fit() {
+    for (const view of this.views) {
+      view.fit();
+      view.tabulate(this.frame(view.run));
+    }
   }
 
   /** @param {Partial<Position>} change @param {number[]} trail */

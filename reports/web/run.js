@@ -169,6 +169,12 @@ class Run {
     return this.messages.filter(({ sent, end }) => sent <= event && event < end);
   }
 
+  /** The times at which a message begins and ends. One that outlasts the run is still on its way.
+   * @param {Message} message */
+  flightOf({ sent, end }) {
+    return [this.times[sent], this.times[end] ?? this.data.end + this.usualDelay / 2];
+  }
+
   /** @param {number} id */
   messageWithId(id) {
     return this.messages.find((message) => message.id === id);

@@ -1,11 +1,25 @@
 // The state of a node as text and boxes, with its changes.
 
-/** The number of log indexes that are shown. */
-const COLUMNS = 4;
+/** The least number of log indexes that are shown. */
+const COLUMNS_MIN = 4;
+/** The widths of a log entry in pixels: the least one, and the one in which it has a single line. */
+const ENTRY_WIDTH = { min: 29, line: 80 };
+
+/** The number of log indexes that fit in a width. It is the same during the whole run.
+ * @param {Run} run @param {number} width */
+function logColumnCount(run, width) {
+  const cells = run.parts.flat().filter(({ kind }) => kind === "cell");
+  const indexes = new Set(cells.map(({ values: [index] }) => index));
+  // The few long texts, such as those of configurations, wrap.
+  const widths = cells.map(({ values: [, text = ""] }) => textWidth(text)).sort((a, b) => a - b);
+  const usual = widths[Math.floor(0.75 * widths.length)] ?? 0;
+  const fitting = Math.floor(width / Math.max(ENTRY_WIDTH.min, usual + 6));
+  return Math.max(COLUMNS_MIN, Math.min(fitting, indexes.size));
+}
 
 /** The log indexes to show: the last ones, or those up to the last change.
- * @param {State} state @param {State} before */
-function logColumns(state, before) {
+ * @param {State} state @param {State} before @param {number} count @returns {LogColumns} */
+function logColumns(state, before, count) {
   const all = new Set();
   let changed = 0;
   for (const [name, { cells }] of Object.entries(state.nodes)) {
@@ -18,8 +32,8 @@ function logColumns(state, before) {
     }
   }
   const sorted = [...all].sort((a, b) => a - b);
-  const end = changed ? sorted.indexOf(changed) + COLUMNS - 1 : sorted.length;
-  return sorted.slice(0, Math.max(end, COLUMNS)).slice(-COLUMNS).map(String);
+  const end = changed ? sorted.indexOf(changed) + count - 1 : sorted.length;
+  return { indexes: sorted.slice(0, Math.max(end, count)).slice(-count).map(String), count };
 }
 
 /** A value, after its old one if it has changed.
@@ -49,7 +63,7 @@ function logEntry(index, node, before, { epochSign: sign, firstIndex }) {
   return html("span", attributes, ...parts, html("small", {}, number));
 }
 
-/** @param {NodeState} node @param {NodeState} before @param {string[]} columns
+/** @param {NodeState} node @param {NodeState} before @param {LogColumns} columns
  * @param {RunData} data */
 function nodeState(node, before, columns, data) {
   const { epoch, epochSign } = data;
@@ -66,9 +80,9 @@ function nodeState(node, before, columns, data) {
   const lines = [html("div", { class: `values ${node.process}` }, ...values)];
   if (node.cells.size + before.cells.size === 0) return lines;
   // A log that ends before the common columns shows its own end.
-  const isBehind = !columns.some((index) => node.cells.has(index));
+  const isBehind = !columns.indexes.some((index) => node.cells.has(index));
   const own = () => [...(node.cells.size ? node : before).cells.keys()].sort((a, b) => +a - +b);
-  const indexes = isBehind ? own().slice(-COLUMNS) : columns;
+  const indexes = isBehind ? own().slice(-columns.count) : columns.indexes;
   const entries = indexes.map((index) => logEntry(index, node, before, data));
   return [...lines, html("div", { class: "log" }, ...entries)];
 }

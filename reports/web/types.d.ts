@@ -25,6 +25,8 @@ interface RunData {
   /** For each violation: its causes in order, then the violation itself. */
   chains: number[][];
   figure: string;
+  /** The engine writes none. */
+  questions?: Question[];
   /** See `src/player/events.rs`. */
   events: {
     strings: string[];
@@ -38,6 +40,19 @@ interface RunData {
     lost: number[];
   };
 }
+
+interface Question {
+  /** The decisive event. */
+  event: number;
+  ask: string;
+  answer: string;
+  /** They contain the answer; none if the answer is a whole number. */
+  choices: string[];
+  because: string | null;
+}
+
+/** The log indexes that all nodes show, and the number for which there is room. */
+interface LogColumns { indexes: string[]; count: number }
 
 interface Part { kind: string; node: string; values: string[] }
 
@@ -111,6 +126,18 @@ interface Frame { event: number; time: number; since: number; links: number[][] 
 
 /** A change that the reader adds. `at` is in nanoseconds; `ACTIONS` names the values. */
 interface Fault { kind: string; at: number; values: string[] }
+
+/** All that the reader has changed in a run of the page. */
+interface Changes {
+  /** In the order of time. */
+  faults: Fault[];
+  /** The run of the page to which they apply. */
+  base: number;
+  /** True if the steps of the scenario end at the first change. */
+  skipsLaterSteps: boolean;
+  /** The time past which the run goes on, in nanoseconds; 0 if it ends as usual. */
+  past: number;
+}
 
 /** The simulator: WebAssembly, compressed, in Base64. */
 declare var ENGINE: string;

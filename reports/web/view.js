@@ -8,6 +8,10 @@ const FOLLOWED = { from: 0.35, to: 0.75 };
 class View {
   /** The events between which the table shows the changes. */
   tabulated = "";
+  /** The number of log indexes for which the table has room. */
+  columnCount = COLUMNS_MIN;
+  /** Tells that a figure which scrolls has more steps than are in sight. */
+  further = button("", () => this.stage.scrollBy({ left: 0.7 * this.stage.clientWidth }), { class: "further" });
 
   /** Appends the view to `parent`: measuring needs the page.
    * @param {Run} run @param {HTMLElement} parent */
@@ -22,6 +26,7 @@ class View {
     stage.style.setProperty("--width", `${this.figure.viewBox.baseVal.width}px`);
     stage.addEventListener("scroll", () => {
       for (const panel of this.panels) panel.pinNames(stage.getBoundingClientRect().left);
+      this.countFurtherSteps();
     });
     this.caption = html("caption");
     this.faults = html("p", { class: "faults" });
@@ -33,7 +38,7 @@ class View {
     const about = ` · ${fill(WORDS.digest, digest)} · ${this.verdict()}`;
     const footer = html("p", { class: "about" }, html("code", {}, command), about);
     this.network = new Network(run);
-    const parts = [heading, stage, this.network.element, states, footer];
+    const parts = [heading, this.further, stage, this.network.element, states, footer];
     this.element = html("section", { class: "view" }, ...parts);
     parent.append(this.element);
 
@@ -78,6 +83,32 @@ class View {
     this.alignRows();
   }
 
+  /** Adapts the view to its size. */
+  fit() {
+    this.alignRows();
+    this.fitLogs();
+    this.countFurtherSteps();
+  }
+
+  fitLogs() {
+    const width = this.rows[0].values.clientWidth;
+    this.columnCount = logColumnCount(this.run, width);
+    this.element.style.setProperty("--entries", `${this.columnCount}`);
+    const isDense = this.columnCount > COLUMNS_MIN && width / this.columnCount < ENTRY_WIDTH.line;
+    this.element.classList.toggle("dense", isDense);
+    this.tabulated = "";
+  }
+
+  countFurtherSteps() {
+    const { right } = this.stage.getBoundingClientRect();
+    const steps = this.panels.flatMap(({ labels }) => labels).filter(({ step }) => step);
+    const further = steps.filter(({ element }) => element.getBoundingClientRect().right > right);
+    const count = new Set(further.map(({ step }) => step)).size;
+    this.further.disabled = !count;
+    this.further.hidden = this.stage.scrollWidth <= this.stage.clientWidth;
+    setText(this.further, fill(WORDS.furtherSteps, count, this.run.data.story.length));
+  }
+
   /** Puts each state at the height of its lane, as far as the states above leave room. */
   alignRows() {
     const [panel] = this.panels;
@@ -89,11 +120,17 @@ class View {
 
   /** @param {Frame} frame */
   show(frame) {
-    const [state, before] = [this.showPlayhead(frame), this.run.stateAfter(frame.since)];
+    this.showPlayhead(frame);
+    this.tabulate(frame);
+  }
+
+  /** @param {Frame} frame */
+  tabulate(frame) {
+    const [state, before] = [this.run.stateAfter(frame.event), this.run.stateAfter(frame.since)];
     this.caption.textContent = fill(WORDS.states, timeText(frame.time));
     if (this.tabulated === `${frame.since} ${frame.event}`) return;
     this.tabulated = `${frame.since} ${frame.event}`;
-    const columns = logColumns(state, before);
+    const columns = logColumns(state, before, this.columnCount);
     for (const { name, values } of this.rows) {
       const lines = nodeState(state.nodes[name], before.nodes[name], columns, this.run.data);
       values.replaceChildren(...lines);
@@ -101,13 +138,12 @@ class View {
     this.faults.textContent = [...state.faults.values()].map(({ text }) => text).join(" ");
   }
 
-  /** Returns the state that it shows. @param {Frame} frame */
+  /** @param {Frame} frame */
   showPlayhead(frame) {
     const [state, inFlight] = [this.run.stateAfter(frame.event), this.run.inFlight(frame.event)];
     for (const panel of this.panels) panel.show(frame, state, inFlight);
     if (document.body.classList.contains("live")) this.showNetwork(frame, state);
     if (NARROW.matches) this.follow();
-    return state;
   }
 
   /** Scrolls as little as needed to show the playhead. */

@@ -297,6 +297,8 @@ test("after a crash, scripted timers elect a leader; a timer that is fired decid
   await page.click(`.active .timer[data-timer="${other} election"]`);
   await waitForFaults(2);
   assert.deepEqual(await leaders(), [other]);
+  // The measurement would take the rows that are scrolled away for texts on the figure.
+  await page.addStyleTag({ content: ".states { height: auto !important; }" });
   await assertNone(textDefects);
 });
 

@@ -1,0 +1,214 @@
+// What a course needs of the player: questions, aligned logs, and runs that go on.
+
+import assert from "node:assert/strict";
+import { after, afterEach, test } from "node:test";
+import axe from "axe-core";
+import { chromium } from "playwright-core";
+import { accessibilityDefects, textDefects } from "./measure.mjs";
+import { folder, partitura } from "./program.mjs";
+
+const LAPTOP = { width: 1366, height: 768 };
+const PHONE = { width: 390, height: 800 };
+
+const browser = await chromium.launch({ executablePath: process.env.CHROMIUM });
+const page = await browser.newPage({ viewport: LAPTOP, reducedMotion: "reduce" });
+const errors = [];
+page.on("pageerror", (error) => errors.push(error.stack));
+page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
+afterEach(() => assert.deepEqual(errors.splice(0), []));
+after(() => browser.close());
+
+const assertNone = async (measure) => assert.deepEqual(await page.evaluate(measure), []);
+const press = (key) => page.keyboard.press(key);
+
+let runs = 0;
+/** Returns the data of the run. */
+async function openPlayer(words, viewport = LAPTOP) {
+  const [file] = partitura(...words.split(" "), "--out", `run-${runs++}`).match(/\S+report\.html/);
+  await page.setViewportSize(viewport);
+  await page.goto(`file://${folder}/${file}`);
+  await page.waitForSelector("#sentence");
+  return page.evaluate(() => player.run.data);
+}
+
+/** Loads the current page anew, as a link from elsewhere does. */
+async function follow(hash) {
+  const [file] = page.url().split("#");
+  await page.goto("about:blank");
+  await page.goto(`${file}#${hash}`);
+  await page.waitForSelector("#sentence");
+}
+
+async function answerRightly({ answer, choices }) {
+  if (choices.length) return page.locator(".choice").nth(choices.indexOf(answer)).click();
+  await page.fill("#number", answer);
+  await press("Enter");
+}
+
+/** All texts and attributes of the page, also the hidden ones. */
+const allTexts = () => page.evaluate(() => [...document.querySelectorAll("title, header, main")]
+  .flatMap((part) => [part, ...part.querySelectorAll("[aria-label], [title]")])
+  .flatMap((element) => [element.textContent, element.ariaLabel, element.title]).join("\n"));
+
+test("while a question is open, no text, key or frame shows what follows", async () => {
+  const { title, lesson, command, story, questions: [{ event, ask, because }] } = await openPlayer("split-brain");
+  await page.addInitScript(() => {
+    window.headings = new Set();
+    const look = () => {
+      if (document.querySelector("h1")) headings.add(document.querySelector("h1").textContent);
+      requestAnimationFrame(look);
+    };
+    look();
+  });
+  await follow("question=1");
+  assert.equal(await page.textContent("#ask"), ask);
+  assert.equal(await page.evaluate(() => player.position.event), event - 1);
+  const told = story.filter((step) => step.event < event).map(({ text }) => text);
+  assert.deepEqual(await page.locator("#question li").allTextContents(), told);
+  await assertNone(textDefects);
+  await page.evaluate(axe.source);
+  await assertNone(accessibilityDefects);
+
+  const secrets = [title, lesson, command, because, ...story.slice(told.length).map(({ text }) => text)];
+  await page.focus("#ask");
+  for (const key of ["0", "f", "p", "w", "g", "v", "r", "9", "n", "End", ".", "ArrowRight", "c", "ArrowRight"]) {
+    await press(key);
+    const texts = await allTexts();
+    assert.deepEqual(secrets.filter((secret) => secret && texts.includes(secret)), [], key);
+    assert(await page.evaluate((event) => player.position.event < event, event), key);
+  }
+  assert.equal(await page.locator(".future, .stage .timer, .stage [aria-label]:not(svg), body.overview").count(), 0);
+  assert.doesNotMatch(await page.textContent(".stage"), /timed out|✓|heal|steps down/);
+  assert(!(await page.evaluate((title) => headings.has(title), title)));
+
+  await page.click("#leave");
+  assert.equal(await page.title(), title);
+  assert.equal(await page.textContent("#sentence"), lesson);
+  await page.goBack();
+  await page.waitForSelector("#ask");
+});
+
+test("a message in flight at the stop has no fate", async () => {
+  await openPlayer("split-brain");
+  await assertNone(() => player.run.messages.filter(({ sent, end }) => sent < end).slice(0, 60).filter(({ id, sent }) => {
+    const { end, isLost } = new Run(dataUntil(player.run, sent)).messageWithId(id);
+    return isLost || end < Infinity;
+  }));
+});
+
+test("each answer plays the decisive event, and leads to the next question or the whole run", async () => {
+  const { title, questions } = await openPlayer("raft-elect", PHONE);
+  await press("q");
+  for (const [index, question] of questions.entries()) {
+    await page.waitForURL(new RegExp(`#question=${index + 1}`));
+    await assertNone(textDefects);
+    await answerRightly(question);
+    assert.match(await page.innerText("#result.right:focus"), /right/);
+    assert((await page.textContent("#result")).includes(question.because ?? question.answer));
+    assert.equal(await page.evaluate(() => player.position.event), question.event);
+    await assertNone(textDefects);
+    await press("Tab");
+    await press("Enter");
+  }
+  assert.equal(await page.textContent("h1"), title);
+  assert(await page.isHidden("#question"));
+});
+
+test("a number may have spaces and full-width digits, and typing it moves nothing", async () => {
+  const { questions } = await openPlayer("quorum-nwr-basic");
+  const index = questions.findIndex(({ choices }) => !choices.length);
+  const { answer, event } = questions[index];
+  await follow(`question=${index + 1}`);
+  await page.keyboard.type("1 n.");
+  await press("Enter");
+  assert.equal(await page.evaluate(() => player.position.event), event - 1);
+  assert.equal(await page.locator("#result, body.live").count(), 0);
+  const fullWidth = answer.replace(/\d/g, (digit) => String.fromCharCode(0xff10 + Number(digit)));
+  for (const [text, look] of [[` ${fullWidth}\u3000`, "right"], [`${Number(answer) + 1}`, "wrong"]]) {
+    await page.fill("#number", text);
+    await press("Enter");
+    assert((await page.textContent(`#result.${look}`)).includes(answer));
+    await page.reload();
+  }
+});
+
+test("the logs of Figure 7 are complete and aligned, also beside the network", async () => {
+  await openPlayer("raft-figure7-repair");
+  for (const key of ["2", "n"]) {
+    await press(key);
+    const logs = await page.$$eval(".log", (logs) => logs.map((log) =>
+      [...log.querySelectorAll(".box")].map((box) => `${box.firstChild.textContent} at ${box.getBoundingClientRect().x}`)));
+    const [longest] = logs.toSorted((one, other) => other.length - one.length);
+    assert(longest.length >= 11);
+    for (const log of logs) assert.deepEqual(log, longest.slice(0, log.length));
+    await assertNone(textDefects);
+  }
+});
+
+test("walls divide the network during a partition", async () => {
+  await openPlayer("split-brain");
+  await follow("step=2&network=1");
+  assert.equal(await page.locator(".network .wall").count(), 2);
+  await press("End");
+  assert.equal(await page.locator(".network .wall").count(), 0);
+});
+
+/** Waits until the run plays past a time, and pauses it. Returns its end. */
+async function pausePast(time) {
+  await page.waitForFunction((time) => playback.isPlaying && player.run.data.end > time, time);
+  return page.evaluate(() => (playback.pause(), player.run.data.end));
+}
+
+test("a run goes on while it plays, a server can crash there, and the link restores it", async () => {
+  const { end } = await openPlayer("raft-elect");
+  await page.click("#goOn");
+  const first = await pausePast(end);
+  await page.evaluate((time) => (player.goToTime(time), playback.play()), first - 1e6);
+  await pausePast(first);
+  await page.click(".network .in-charge");
+  await page.waitForURL(/if=crash.*past=/);
+  await press("End");
+  assert.equal(await page.locator(".network :is(.in-charge, .token.down)").count(), 2);
+  const digest = await page.evaluate(() => player.run.data.digest);
+  await page.reload();
+  await page.waitForFunction((digest) => player.views[0]?.run.data.digest === digest, digest);
+  await page.click("#past");
+  await page.waitForFunction((end) => player.run.data.end === end, end);
+});
+
+test("a run that goes on keeps its past, also with a workload and random faults", async () => {
+  const { end } = await openPlayer("raft-chaos --randomize --seed 3");
+  await press("g");
+  await pausePast(end);
+  const [before, after] = await page.evaluate((end) => [whatIf.runs[0], player.run].map(({ messages, times }) =>
+    messages.filter(({ sent }) => times[sent] < end).map(({ from, to, sent }) => `${times[sent]} ${from} ${to}`)), end);
+  assert.deepEqual(after, before);
+});
+
+test("a link cannot make a run endless", async () => {
+  await openPlayer("quorum-nwr-basic");
+  await follow("past=1e30");
+  await page.waitForSelector("#past");
+  await press("g");
+  await page.waitForSelector("#notice:has-text('any longer')");
+});
+
+test("on a laptop, both diagrams of a change are in sight", async () => {
+  await openPlayer("split-brain");
+  await press("2");
+  await press("w");
+  await page.click("#crash");
+  await page.waitForSelector(".pair");
+  for (const key of ["3", "n"]) {
+    await press(key);
+    const bottoms = await page.$$eval(".stage", (all) => all.map((stage) => stage.getBoundingClientRect().bottom + scrollY));
+    assert(bottoms.length === 2 && Math.max(...bottoms) <= LAPTOP.height, `${bottoms}`);
+  }
+});
+
+test("on a phone, the opening picture says that it has more steps", async () => {
+  await openPlayer("split-brain", PHONE);
+  assert.match(await page.innerText(".further"), /^\d of \d+ steps/);
+  await page.click(".further");
+  assert(await page.$eval(".stage", (stage) => stage.scrollLeft > 0));
+});
