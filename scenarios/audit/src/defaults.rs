@@ -1,0 +1,119 @@
+//! Completes a deployment with the defaults of the real systems, and notes where the models differ.
+
+use super::access;
+use super::deployment::{
+    Condition, Deployment, Kind, Role, Supports, System, Version, WINDOWS_PORT,
+};
+
+type Defaults = &'static [(&'static str, &'static str)];
+
+// The defaults of other versions than those of the models, which declare theirs as `assumed`.
+const BEFORE_REDIS_7: Defaults = &[("repl-diskless-sync", "no")];
+const SINCE_ETCD_3_5: Defaults = &[("pre-vote", "true")];
+
+pub(super) fn complete(deployment: &mut Deployment) {
+    for system in &mut deployment.systems {
+        add_defaults(system);
+        if system.kind.is_ensemble() {
+            deployment.assumed.extend(unify(system));
+        }
+        let mut conditions = access::conditions(system);
+        if let Some((warning, condition)) = unresolved_master(system) {
+            deployment.warnings.push(warning);
+            conditions.push(condition);
+        }
+        conditions.retain(|condition| !deployment.conditions.contains(condition));
+        deployment.conditions.extend(conditions);
+    }
+}
+
+/// `createSentinelAddr` accepts only IP addresses by default. Earlier versions resolve any name.
+fn unresolved_master(system: &System) -> Option<(String, Condition)> {
+    // With a known version, it is a barrier or no mistake.
+    let is_affected = system.version.is_none()
+        && system.processes.iter().any(|process| process.access.has_unresolved_master);
+    is_affected.then(|| {
+        let warning = format!(
+            "`sentinel monitor {}` has a host name: since Redis 6.2, Sentinel does not start \
+             without `sentinel resolve-hostnames yes`.",
+            system.name
+        );
+        let clause = "the Sentinels start although their master has a host name".to_owned();
+        let cure = "add `sentinel resolve-hostnames yes`".to_owned();
+        (warning, Condition::Unshown { clause, cure, supports: Supports::Success })
+    })
+}
+
+pub(super) fn add_defaults(system: &mut System) {
+    let is_before_etcd_3_5 = system.is_before(&[3, 5]);
+    let is_before_redis_7 = system.is_before(&[7]);
+    let kind = system.kind;
+    let protocol = crate::registry::find(kind.protocol()).expect("audits use shipped protocols");
+    for process in &mut system.processes {
+        let is_sentinel = process.role == Role::Sentinel;
+        let applies = |setting: &str| match setting.split_once('.') {
+            Some(("sentinel", _)) => is_sentinel,
+            Some(("cluster", _)) => !is_sentinel && kind == Kind::Cluster,
+            _ => !is_sentinel,
+        };
+        let own = protocol.spellings.options.iter().filter(|known| applies(known.setting));
+        let assumed = own.filter_map(|known| Some((known.option, known.assumed?)));
+        let of_version: Defaults = match kind {
+            Kind::Etcd if !is_before_etcd_3_5 => SINCE_ETCD_3_5,
+            _ if is_before_redis_7 && !kind.is_ensemble() && !is_sentinel => BEFORE_REDIS_7,
+            _ => &[],
+        };
+        for (option, value) in assumed.chain(of_version.iter().copied()) {
+            process.settings.entry(option).or_insert_with(|| value.to_owned());
+        }
+        // The model has no renamed commands, and no other priority would help.
+        if process.rejects_promotion {
+            process.settings.insert("replica-priority", "0".to_owned());
+        }
+    }
+}
+
+/// The model of an ensemble has one configuration: that of the member that waits longest.
+fn unify(system: &mut System) -> Option<String> {
+    let slowest = system
+        .processes
+        .iter()
+        .max_by_key(|process| {
+            let factors = ["tickTime", "syncLimit", "election-timeout"].into_iter();
+            factors.filter_map(|option| process.number(option)).fold(1, u64::saturating_mul)
+        })?
+        .clone();
+    let mut differs = false;
+    for process in &mut system.processes {
+        let own = std::mem::replace(&mut process.settings, slowest.settings.clone());
+        differs |= own.iter().any(|(option, value)| {
+            slowest.settings.get(option).is_some_and(|other| other != value)
+        });
+    }
+    differs.then(|| {
+        format!("The settings of the members differ; all have those of {}.", slowest.address)
+    })
+}
+
+/// A sentence, unless the version is that of the model.
+pub(super) fn version_note(system: &System) -> Option<String> {
+    let (model, [major, minor]) = match system.kind {
+        Kind::ZooKeeper => ("ZooKeeper", [3, 8]),
+        Kind::Etcd => ("etcd", [3, 4]),
+        Kind::Replication | Kind::Sentinel | Kind::Cluster => ("Redis", [7, 0]),
+    };
+    let follows = format!("the model follows {model} {major}.{minor}");
+    let Some(Version { product, number }) = &system.version else {
+        return Some(format!("The files show no version; {follows}."));
+    };
+    if *product == model && number.starts_with(&[major, minor]) {
+        return None;
+    }
+    let number: Vec<String> = number.iter().map(u32::to_string).collect();
+    let number = number.join(".");
+    if *product == WINDOWS_PORT {
+        return Some(format!("The files are those of {product}, {number} at most; {follows}."));
+    }
+    let version = format!("{product} {number}");
+    Some(format!("The servers run {}; {follows}.", version.trim_end()))
+}

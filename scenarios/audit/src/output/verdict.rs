@@ -1,0 +1,296 @@
+//! Whether an audit passes, and on which conditions.
+
+use partitura::output::command::quoted;
+
+use super::{Output, counted};
+use crate::deployment::{Address, Condition, Supports};
+use crate::effect::{Loss, Writes};
+use crate::{Finding, Row, words, worst_loss};
+
+/// A shorter loss after a cut is not mentioned.
+const LATER_MIN_MS: u64 = 1_000;
+const STOPS_IN_ANY_VERSION: &str =
+    "Before Redis 7, any `bind` ends protected mode, but a lost host still stops writes.";
+
+#[derive(Debug)]
+pub(super) struct Verdict {
+    /// It begins with `✓` or `✕`, and has the conditions.
+    pub(super) statement: String,
+    /// Sentences on the worst loss, and on how to replace the conditions by facts.
+    pub(super) remarks: Vec<String>,
+}
+
+/// A condition in words.
+#[derive(Debug)]
+pub(super) struct Proviso {
+    /// Completes "provided that".
+    pub(super) clause: String,
+    pub(super) cure: String,
+}
+
+impl Output<'_> {
+    /// Why a row fails the audit, if it does.
+    pub(super) fn breach(&self, finding: &Finding, row: &Row) -> Option<String> {
+        let summary = &row.summary;
+        let outage = summary.without_writes_ms.map_or(0, |times| times.p95);
+        let group = &row.group;
+        let what = if summary.writes == Writes::Stop
+            && (finding.failure.is_one_host_or_zone_down() || self.limits.outage.is_some())
+        {
+            format!("writes to {} stop", stopped(finding, row))
+        } else if self.limits.outage.is_some_and(|limit| outage > limit.as_millis()) {
+            format!("the outage of {group}, {}, exceeds `--max-outage`", words::seconds(outage))
+        } else if self.limits.loss.is_some_and(|limit| summary.loss > Loss::Of(limit)) {
+            format!("the loss of {group}, {}, exceeds `--max-loss`", words::loss(summary.loss))
+        } else {
+            return None;
+        };
+        let cause = row.barrier.as_ref().map(|barrier| format!(", due to `{}`", barrier.directive));
+        Some(format!("{what} if {}{}", finding.failure, cause.unwrap_or_default()))
+    }
+
+    /// One sentence for each failure that fails the audit.
+    fn breaches(&self) -> Vec<String> {
+        let first =
+            |finding: &Finding| finding.rows.iter().find_map(|row| self.breach(finding, row));
+        self.audit.findings.iter().filter_map(first).collect()
+    }
+
+    pub(crate) fn passes(&self) -> bool {
+        self.breaches().is_empty()
+    }
+
+    fn survives(&self) -> bool {
+        self.audit.already_stopped.is_empty() && self.passes()
+    }
+
+    /// Whether the loss of one host or zone stops writes.
+    fn has_stop(&self) -> bool {
+        self.audit.findings.iter().any(|finding| {
+            finding.failure.is_one_host_or_zone_down() && finding.worst().writes == Writes::Stop
+        })
+    }
+
+    pub(super) fn verdict(&self) -> Verdict {
+        let audit = self.audit;
+        let result = match self.breaches().as_slice() {
+            _ if !audit.already_stopped.is_empty() => {
+                let groups = words::some_of(&audit.already_stopped, 3);
+                format!("✕ writes are already stopped, without any failure: {groups}")
+            }
+            [] => self.survival() + &self.further_results(),
+            [only] => format!("✕ {only}"),
+            [first, others @ ..] => format!("✕ {first} (and {} more)", others.len()),
+        };
+        let provisos = self.provisos();
+        let clauses: Vec<&str> = provisos.iter().map(|proviso| proviso.clause.as_str()).collect();
+        let statement = if clauses.is_empty() {
+            result
+        } else {
+            let all = clauses.join(", and that ");
+            format!("{result}, provided that {all}{}", self.other_outcome())
+        };
+        let loss = worst_loss(&audit.findings).map(|(finding, row)| {
+            let later = self.lost_after_cut(finding, row).map(words::seconds);
+            let later = later.map(|time| format!(", and those of {time} more")).unwrap_or_default();
+            format!("The worst loss is {}{later}, if {}.", row.lost_writes(), finding.failure)
+        });
+        let cures = provisos.iter().map(|proviso| words::sentence(&proviso.cure));
+        let remarks = loss.into_iter().chain(cures).chain(self.conditions_of_rows()).collect();
+        Verdict { statement, remarks }
+    }
+
+    /// For how many milliseconds after a cut the old master acknowledges writes that it loses.
+    fn lost_after_cut(&self, finding: &Finding, row: &Row) -> Option<u64> {
+        let Loss::Of(lost) = row.summary.loss else { return None };
+        let cut = self.audit.studies[finding.study].typical.schedule.lasts?;
+        let later = lost.as_millis().saturating_sub(cut.as_millis());
+        (row.loses_all_of_cut && later >= LATER_MIN_MS).then_some(later)
+    }
+
+    /// The verdict in short, with its conditions and the worst loss.
+    pub(super) fn last_line(&self) -> String {
+        let audit = self.audit;
+        let survives = self.survives();
+        let result = if survives {
+            self.survival()
+        } else if !audit.already_stopped.is_empty() {
+            "✕ writes are already stopped".to_owned()
+        } else if self.has_stop() {
+            format!("✕ writes stop after the loss of one {}", self.unit())
+        } else {
+            "✕ a limit is exceeded".to_owned()
+        };
+        let clauses: Vec<String> =
+            self.provisos().into_iter().map(|proviso| proviso.clause).collect();
+        let result = match clauses.join(", and if ") {
+            none if none.is_empty() => result,
+            all if survives => format!("✓ only if {all}"),
+            all => format!("{result}, if {all}{}", self.other_outcome()),
+        };
+        let loss = worst_loss(&audit.findings).map(|(_, row)| row.lost_writes());
+        format!("{result}; worst loss: {}", loss.as_deref().unwrap_or("none"))
+    }
+
+    fn unit(&self) -> &'static str {
+        if self.audit.setup.zones.is_empty() { "host" } else { "host or zone" }
+    }
+
+    fn survival(&self) -> String {
+        format!("✓ writes resume after the loss of any one {}", self.unit())
+    }
+
+    /// The results on limits and on pairs, if the command asks for them.
+    fn further_results(&self) -> String {
+        let has_limits = self.limits.outage.or(self.limits.loss).is_some();
+        let limits = if has_limits { ", and no limit is exceeded" } else { "" };
+        let pairs = self.audit.findings.iter().filter(|finding| finding.failure.second.is_some());
+        let all = pairs.clone().count();
+        match pairs.filter(|finding| finding.worst().writes == Writes::Stop).count() {
+            0 => limits.to_owned(),
+            stops => format!("{limits} (they stop in {stops} of {all} pairs of failures)"),
+        }
+    }
+
+    fn conditions(&self) -> impl Iterator<Item = &Condition> {
+        self.audit.setup.deployment.conditions.iter()
+    }
+
+    /// Whether the verdict can turn if a condition does not hold.
+    fn depends_on(&self, condition: &Condition) -> bool {
+        if *condition == Condition::SinceRedis7 && self.audit.stops_before_redis_7 {
+            return false;
+        }
+        match condition.supports() {
+            Supports::Success => self.survives(),
+            Supports::Failure => !self.survives(),
+            Supports::Either => true,
+        }
+    }
+
+    /// The conditions of the verdict.
+    fn provisos(&self) -> Vec<Proviso> {
+        Proviso::of_all(self.conditions().filter(|condition| self.depends_on(condition)))
+    }
+
+    /// What follows the conditions if the version decides whether writes stop.
+    fn other_outcome(&self) -> &'static str {
+        let version = Condition::SinceRedis7;
+        let decides = self.conditions().any(|condition| *condition == version)
+            && self.depends_on(&version)
+            && self.has_stop();
+        if decides { "; before Redis 7, no lost host stops writes" } else { "" }
+    }
+
+    /// Sentences on the conditions on which only the rows of a failed audit depend.
+    fn conditions_of_rows(&self) -> Vec<String> {
+        let mut sentences = Vec::new();
+        if self.survives() {
+            return sentences;
+        }
+        let hopes = self.conditions().filter(|condition| condition.supports() == Supports::Success);
+        let clauses: Vec<String> =
+            Proviso::of_all(hopes).into_iter().map(|proviso| proviso.clause).collect();
+        if !clauses.is_empty() {
+            let all = clauses.join(", and if ");
+            sentences.push(format!("Where writes go on or resume, they do so only if {all}."));
+        }
+        if self.audit.stops_before_redis_7 {
+            sentences.push(STOPS_IN_ANY_VERSION.to_owned());
+        }
+        sentences
+    }
+}
+
+impl Proviso {
+    /// All Sentinels with a guessed host share one.
+    fn of_all<'c>(conditions: impl Iterator<Item = &'c Condition>) -> Vec<Self> {
+        let mut guesses = Vec::new();
+        let mut provisos = Vec::new();
+        for condition in conditions {
+            if let Condition::SentinelHost { sentinel, has_own_host } = condition {
+                guesses.push((sentinel, *has_own_host));
+            } else {
+                provisos.push(Self::of(condition));
+            }
+        }
+        if !guesses.is_empty() {
+            provisos.push(Self::of_sentinels(&guesses));
+        }
+        provisos
+    }
+
+    pub(super) fn of(condition: &Condition) -> Self {
+        match condition {
+            Condition::SentinelHost { sentinel, has_own_host } => {
+                Self::of_sentinels(&[(sentinel, *has_own_host)])
+            }
+            Condition::Containers { hosts, are_pods } => {
+                let noun = if *are_pods { "pod" } else { "container" };
+                let first = hosts.first().map_or("NAME", String::as_str);
+                let clause = match hosts.len() {
+                    1 => format!("the {noun} {first} runs on a machine of its own"),
+                    count => format!("the {count} {noun}s run on different machines"),
+                };
+                let option = quoted(&format!("{first}/host=MACHINE"));
+                let cure = format!("place each {noun} with `--zone`, or as in `--set {option}`");
+                Self { clause, cure }
+            }
+            Condition::SinceRedis7 => Self {
+                clause: "the servers run Redis 7 or later".to_owned(),
+                cure: "add the output of `INFO server`: earlier, any `bind` ends protected mode"
+                    .to_owned(),
+            },
+            Condition::Unshown { clause, cure, .. } => {
+                Self { clause: clause.clone(), cure: cure.clone() }
+            }
+        }
+    }
+
+    /// Takes at least one Sentinel, each with whether its host was invented for it.
+    fn of_sentinels(guesses: &[(&Address, bool)]) -> Self {
+        let named = guesses.iter().filter(|(_, has_own_host)| !has_own_host);
+        let named: Vec<String> = named.map(|(sentinel, _)| sentinel.host.clone()).collect();
+        let own = guesses.len() - named.len();
+        let run = |count: usize| {
+            format!("{} {}", counted(count, "Sentinel"), if count == 1 { "runs" } else { "run" })
+        };
+        let own_hosts = if own == 1 { "a host of its own" } else { "hosts of their own" };
+        let hosts = words::some_of(&named, 5);
+        let clause = match (own, named.len()) {
+            (0, 1) => format!("this Sentinel runs on {hosts}"),
+            (1, 0) => format!("this Sentinel runs on {own_hosts}"),
+            (0, count) => format!("{} on {hosts}", run(count)),
+            (_, 0) => format!("{} on {own_hosts}", run(own)),
+            (_, count) => format!("{} on {own_hosts} and {count} on {hosts}", run(own)),
+        };
+        let option = quoted(&format!("{}/host=HOST", guesses[0].0));
+        let verb = if guesses.len() == 1 { "add" } else { "move each Sentinel, as in" };
+        Self { clause, cure: format!("otherwise {verb} `--set {option}`") }
+    }
+}
+
+/// The group of a row that stops, or all groups if even the mildest row stops.
+fn stopped(finding: &Finding, row: &Row) -> String {
+    match finding.rows.as_slice() {
+        [_, .., mildest] if mildest.summary.writes == Writes::Stop => {
+            words::all_shards(finding.rows.len())
+        }
+        _ => row.group.clone(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Address, Proviso};
+
+    #[test]
+    fn sentinels_on_hosts_of_their_own_are_counted() {
+        let at = |host: &str| Address { host: host.to_owned(), port: 26379 };
+        let guesses = [(&at("unknown-1"), true), (&at("unknown-2"), true), (&at("db"), false)];
+        assert_eq!(
+            Proviso::of_sentinels(&guesses).clause,
+            "2 Sentinels run on hosts of their own and 1 on db"
+        );
+    }
+}

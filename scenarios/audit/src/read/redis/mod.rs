@@ -1,0 +1,131 @@
+//! Redis and Valkey: with Sentinels, as a cluster, or with replication alone.
+
+mod access;
+mod check;
+mod cluster;
+mod conf;
+mod guess;
+mod include;
+mod info;
+mod names;
+mod nodes;
+mod owner;
+mod rename;
+mod replication;
+mod reply;
+mod seed;
+mod sentinel;
+mod source;
+#[cfg(test)]
+mod tests;
+mod words;
+
+use std::collections::BTreeSet;
+
+use partitura::Problem;
+
+pub(super) use self::include::follow_includes;
+use self::replication::Links;
+use self::source::Source;
+use super::format::Format;
+use super::layers::{self, Layer, Origin};
+use super::notes::Notes;
+use super::sections::Section;
+use super::{Found, SECTIONS_MAX, too_large};
+use crate::deployment::{Address, Kind, Process};
+
+const SERVER_PORT: u16 = 6379;
+const SENTINEL_PORT: u16 = 26379;
+
+pub(super) fn systems<'a>(
+    sections: &[Section<'a>],
+    notes: &mut Notes,
+) -> Result<Vec<Found<'a>>, Problem> {
+    let mut sources = Vec::new();
+    let mut files = sections.iter().filter(|section| section.format == Format::Conf);
+    let has_whole_file = files.any(|section| !conf::is_fragment(section));
+    for section in sections {
+        match section.format {
+            Format::Conf if has_whole_file && conf::is_fragment(section) => {
+                sources.push(Source { upstream: None, ..conf::parse(section, notes)? });
+            }
+            Format::Conf => sources.push(conf::parse(section, notes)?),
+            Format::Info => sources.push(info::parse(section)?),
+            Format::Nodes => sources.push(nodes::parse(section, notes)?),
+            Format::ClusterCheck => sources.push(check::parse(section, notes)?),
+            Format::Reply => sources.extend(reply::parse(section, notes)?),
+            _ => {}
+        }
+    }
+    if sources.len() > SECTIONS_MAX {
+        return Err(too_large());
+    }
+    remove_unlisted_nodes(&mut sources, notes);
+    names::unify(&mut sources, notes)?;
+    seed::remove_seeds(&mut sources, notes);
+    owner::attribute(&mut sources, notes)?;
+    remove_unused_fragments(&mut sources, notes);
+    let mut systems = cluster::systems(&sources, notes)?;
+    let links = Links::of(&sources, &addresses(&systems), notes)?;
+    systems.extend(sentinel::systems(&sources, &links, notes)?);
+    let taken = addresses(&systems);
+    systems.extend(links.systems(&sources, &taken, notes)?);
+    for system in &mut systems {
+        system.processes.sort_by(|one, other| one.address.cmp(&other.address));
+    }
+    Ok(systems)
+}
+
+/// Without a list of its nodes, a cluster does not keep the Sentinels beside it from being audited.
+fn remove_unlisted_nodes(sources: &mut Vec<Source<'_>>, notes: &mut Notes) {
+    let has_sentinels = sources.iter().any(|source| !source.monitors.is_empty());
+    if has_sentinels && sources.iter().all(|source| source.table.is_none()) {
+        for _node in sources.extract_if(.., |source| source.is_cluster) {
+            notes.assume("The cluster is not audited: no file lists its nodes.");
+        }
+    }
+}
+
+/// A fragment is not in effect if the file of its server does not include it.
+fn remove_unused_fragments(sources: &mut Vec<Source<'_>>, notes: &mut Notes) {
+    let whole =
+        sources.iter().filter(|source| source.is_server_file() && source.upstream.is_some());
+    let configured: BTreeSet<Address> = whole.filter_map(|source| source.owner.clone()).collect();
+    sources.retain(|source| {
+        let is_unused = source.is_server_file()
+            && source.upstream.is_none()
+            && source.owner.as_ref().is_some_and(|owner| configured.contains(owner));
+        if is_unused {
+            notes.assume("A part of a configuration that no `include` names is left out.");
+        }
+        !is_unused
+    });
+}
+
+fn addresses(systems: &[Found<'_>]) -> BTreeSet<Address> {
+    let processes = systems.iter().flat_map(|system| &system.processes);
+    processes.map(|process| process.address.clone()).collect()
+}
+
+fn configure_servers(
+    kind: Kind,
+    servers: &mut [Process],
+    sources: &[Source<'_>],
+    notes: &mut Notes,
+) -> Result<(), Problem> {
+    let mut layers = Vec::new();
+    for source in sources {
+        if !source.is_sentinel && (kind == Kind::Cluster || !source.is_cluster) {
+            layers.push(source.layer(&source.settings));
+        }
+        layers.extend(source.replicas.iter().map(|replica| Layer {
+            at: source.at,
+            origin: Origin::Listing,
+            owner: Some(&replica.address),
+            port: None,
+            settings: &replica.settings,
+        }));
+    }
+    access::assign(kind, servers, sources, notes);
+    layers::configure(kind, servers, &layers, notes)
+}
