@@ -181,6 +181,8 @@ impl Script {
         let node = self.id(node);
         let id = self.last;
         self.push(at, Some(node), Some(EventId(id)), EventKind::Viewed(view));
+        // As in a real trace, a snapshot has the id of its cause.
+        self.events.last_mut().unwrap().id = EventId(id);
     }
 
     pub(crate) fn invoke(

@@ -9,7 +9,7 @@ let questions;
 let controls;
 const playback = new Playback(player);
 const heading = html("h1");
-const headline = document.title;
+const headline = document.documentElement.dataset.headline ?? document.title;
 let saving = 0;
 
 // The title can tell an answer, and unpacking the runs takes a while.

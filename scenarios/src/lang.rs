@@ -26,7 +26,9 @@ const OF_COMMANDS: &[(&str, &str)] = if cfg!(player_engine) {
 } else {
     &[
         ("audit", include_str!("../lang/zh/audit.json")),
+        ("explain", include_str!("../lang/zh/explain.json")),
         ("explore", include_str!("../lang/zh/explore.json")),
+        ("show", include_str!("../lang/zh/show.json")),
         ("sweep", include_str!("../lang/zh/sweep.json")),
     ]
 };

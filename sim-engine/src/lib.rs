@@ -64,10 +64,10 @@ pub use protocol::node::{
     Health, History, InitialWrite, Key, LedShards, Lexicon, LinkId, LinkView, Mark, Meaning,
     Mutant, Never, Node, NodeList, NodeSpec, NodeView, Operation, OperationCounts, OperationRecord,
     Outage, Payload, Port, Released, Reply, Role, RoleClass, Row, Span, Standing, StepContext,
-    Timer, TimerSetting, TimerSlot, Tone, Topics, Wait, WaitKind,
+    Timer, TimerSetting, TimerSlot, Tone, Topics, Variables, Wait, WaitKind,
 };
 #[doc(hidden)]
-pub use protocol::node::{HoldUntil, Interception, Interference, Occasion, OccasionKind};
+pub use protocol::node::{HoldUntil, Interception, Interference, Occasion, OccasionKind, Question};
 pub use protocol::{
     EdgeBy, Exemption, InvariantInfo, InvariantKind, MutantClass, MutantInfo, Protocol, Recorded,
     RecordedEdge, RecordedNode, RecordedOption, Replay, SURVIVED, Scale, Setting, SetupError,

@@ -5,7 +5,8 @@ use std::fmt::Debug;
 use serde::de::DeserializeOwned;
 use sim_engine::{
     Admin, ClientCommand, Data, Detail, Durable, Effects, Event, Fact, Key, LedShards, Meaning,
-    Node, NodeView, Operation, Payload, Port, Role, RoleClass, Standing, StepContext,
+    Node, NodeList, NodeView, Operation, Payload, Port, Role, RoleClass, Row, Standing,
+    StepContext,
 };
 
 use super::client::Client;
@@ -73,6 +74,11 @@ pub trait Service: Data {
 
     /// Returns named values for captions of scenario steps.
     fn details(&self) -> Vec<(&'static str, Detail)> {
+        Vec::new()
+    }
+
+    /// Returns the values that only the player shows.
+    fn variables(&self, _nodes: &NodeList<Self::Role>) -> Vec<Row> {
         Vec::new()
     }
 
@@ -223,6 +229,10 @@ impl<S: Service> Node for ServiceNode<S> {
 
     fn details(&self) -> Vec<(&'static str, Detail)> {
         self.server().map_or_else(Vec::new, S::details)
+    }
+
+    fn variables(&self, nodes: &NodeList<S::Role>) -> Vec<Row> {
+        self.server().map_or_else(Vec::new, |server| server.variables(nodes))
     }
 
     fn meanings(&self) -> Vec<Meaning> {

@@ -94,7 +94,7 @@ pub use state::{
 
 use sim_engine::{
     Detail, DiskSpec, Duration, Event, Exemption, Invariant, InvariantInfo, Lexicon, Link, Meaning,
-    MutantInfo, Never, NodeList, NodeView, Operation, Protocol, Setting, SetupError, Standing,
+    MutantInfo, Never, NodeList, NodeView, Operation, Protocol, Row, Setting, SetupError, Standing,
 };
 
 use crate::kit::{ClientOptions, ClientTimes, Cx, Out, Servers, Service, ServiceNode};
@@ -169,6 +169,10 @@ impl Service for Server {
 
     fn details(&self) -> Vec<(&'static str, Detail)> {
         self.details()
+    }
+
+    fn variables(&self, nodes: &NodeList<RaftRole>) -> Vec<Row> {
+        self.variables(nodes)
     }
 }
 

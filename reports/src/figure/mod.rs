@@ -91,6 +91,17 @@ pub fn steps(report: &Report) -> Vec<String> {
     pages.iter().map(|page| crate::svg::without_rules(&draw::draw(&[(page, 0)], &prefix))).collect()
 }
 
+/// Renders the diagram alone, in the light theme, for a column of this many pixels. At 96 pixels
+/// an inch, its letters have at least 8 pt. The numbers in it are those of the run's [`Story`].
+pub fn column(report: &Report, pixels: u16) -> Figure {
+    let width = 10 * crate::svg::Px::from(pixels);
+    let run = panel::Run::of(report, Preset::Readme).in_column(Preset::Readme, width);
+    let layout = plan::best_of(&[run], Preset::Readme).pop().unwrap_or_default();
+    let svg = draw::draw(&[(&layout, 0)], &Options::default().id_prefix);
+    let svg = themed(svg, Theme::Light);
+    Figure { svg, labels_omitted: layout.omitted(), collisions: layout.collisions() }
+}
+
 /// Renders one or two runs for the player, in the light theme and with the same axis and lanes.
 /// If there are `lanes`, they give the order.
 pub(crate) fn side_by_side(reports: &[&Report], preset: Preset, lanes: &[NodeId]) -> Vec<String> {

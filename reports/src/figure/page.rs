@@ -18,6 +18,9 @@ pub(super) fn page(
     lens: Option<&mut Panel<'_>>,
     preset: Preset,
 ) -> Layout {
+    if panel.run.is_bare {
+        return bare(panel, lens);
+    }
     if preset == Preset::Slide && lens.is_none() && insets::may_exist(&panel.run.scene) {
         // A slide has its insets if they fit.
         let slide = stacked(title, &mut panel.clone(), None, preset, true);
@@ -30,6 +33,24 @@ pub(super) fn page(
         }
     }
     stacked(title, panel, lens, preset, matches!(preset, Preset::Figure | Preset::Readme))
+}
+
+/// The diagram without title, tables, captions and legend.
+fn bare(panel: &mut Panel<'_>, lens: Option<&mut Panel<'_>>) -> Layout {
+    let mut top = 240;
+    let mut sketch = Sketch::default();
+    if let Some(concept) = &panel.run.concept {
+        sketch.insert(concept.clone(), (MARGIN, top - 120));
+        top = sketch.height + 520;
+    }
+    let plot = panel.plot(top, &[]);
+    let lens = lens.map(|lens| lens::below(&plot, &panel.axis, lens));
+    let desc = captions::description(&panel.frame(top));
+    let width = panel.run.width;
+    let mut layout = Layout { width, desc, sketch, plot, lens, ..Layout::default() };
+    layout.losses_hidden = losses::hidden(&panel.run.scene, &layout);
+    layout.height = layout.plots_bottom() + 100;
+    layout
 }
 
 fn stacked(

@@ -33,6 +33,10 @@ pub(super) struct Run<'a> {
     pub(super) concept: Option<Sketch>,
     /// The order of lanes that a reader has seen already; empty if the figure chooses it.
     pub(super) lanes: Vec<NodeId>,
+    /// The width of the page.
+    pub(super) width: Px,
+    /// True if the page has nothing but the diagram.
+    pub(super) is_bare: bool,
 }
 
 /// The content of a panel and its geometry.
@@ -63,7 +67,15 @@ impl<'a> Run<'a> {
             concept,
             scene,
             lanes: Vec::new(),
+            width: preset.width(),
+            is_bare: false,
         }
+    }
+
+    /// The same run for a page of this width that has nothing but the diagram.
+    pub(super) fn in_column(self, preset: Preset, width: Px) -> Self {
+        let concept = concepts::panel(&self.scene, preset, width - 2 * MARGIN);
+        Self { concept, width, is_bare: true, ..self }
     }
 }
 
@@ -71,7 +83,6 @@ impl<'a> Run<'a> {
 pub(super) fn panels<'a>(
     runs: &'a [Run<'a>],
     mut selections: Vec<Chosen>,
-    preset: Preset,
     density: Density,
 ) -> Vec<Panel<'a>> {
     let from = selections.iter().map(|chosen| chosen.from).min().unwrap_or_default();
@@ -84,7 +95,10 @@ pub(super) fn panels<'a>(
         rooms.extend(moments::rooms(&run.scene, chosen));
     }
     let names = runs.iter().map(|run| lanes::names_width(&run.scene)).max().unwrap_or(0);
-    let edges = (lanes::LEFT.max(names + lanes::BESIDE_NAMES), preset.width() - 220);
+    let width = runs.first().map_or(0, |run| run.width);
+    // A column has no room for a margin that is the same in all figures.
+    let margin = if runs.iter().all(|run| run.is_bare) { 0 } else { lanes::LEFT };
+    let edges = (margin.max(names + lanes::BESIDE_NAMES), width - 220);
     let has_terms =
         runs.iter().all(|run| run.scene.lesson.is_declared() && !run.scene.terms.is_empty());
     let is_to_scale = runs.iter().all(|run| run.scene.lesson.omits("compression"));

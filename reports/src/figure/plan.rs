@@ -34,7 +34,7 @@ fn try_densities(runs: &[Run<'_>], preset: Preset) -> Vec<Layout> {
         let mut layouts = Vec::new();
         let mut total = 0;
         let selections = rankings.iter().map(|ranking| ranking.choose(density)).collect();
-        let wholes = panels(runs, selections, preset, density).into_iter().zip(&rankings);
+        let wholes = panels(runs, selections, density).into_iter().zip(&rankings);
         let mut divided: Vec<_> =
             wholes.map(|(whole, ranking)| lens::divide(whole, ranking, preset, density)).collect();
         if preset != Preset::Poster {
@@ -48,7 +48,7 @@ fn try_densities(runs: &[Run<'_>], preset: Preset) -> Vec<Layout> {
         for ((mut panel, mut lens), title) in divided.into_iter().zip(&titles) {
             let mut layout = page(title, &mut panel, lens.as_mut(), preset);
             // Smaller pages may leave out a decisive event.
-            if preset == Preset::Figure {
+            if preset == Preset::Figure || panel.run.is_bare {
                 let chosen: Vec<_> = lens.iter().chain([&panel]).map(|part| &part.chosen).collect();
                 let missing = decisive::missing(&panel.run.scene, &panel.run.story, &chosen);
                 layout.plot.omitted.extend(missing);

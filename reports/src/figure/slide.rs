@@ -6,7 +6,9 @@ use sim_engine::EventId;
 use super::captions::MARGIN;
 use super::legend::place_legend;
 use super::moments::moments;
-use crate::figure::layout::{CaptionBlock, Frame, Home, Layout, OpEnd, Plot, Stage, Tag};
+use crate::figure::layout::{
+    CaptionBlock, Frame, Home, Layout, LegendMark, OpEnd, Plot, Shape, Stage, Tag,
+};
 use crate::figure::tables::{self, Shot, snapshots};
 use crate::preset::SLIDE_MAX;
 use crate::story::StoryStep;
@@ -91,6 +93,11 @@ fn remove_later(plot: &mut Plot, frame: &Frame<'_>, step: &StoryStep, edge: Px) 
         |event: &EventId| frame.scene.causes.get(event).is_some_and(|event| event.at <= step.at);
     let x = frame.axis.x(step.at);
     let mut tags = std::mem::take(&mut plot.tags);
+    let unfinished = unfinished_spans(plot, edge);
+    tags.retain(|tag| {
+        let tells_span = tag.event.is_none() && !matches!(tag.home, Home::Bar | Home::Wall);
+        !(tells_span && unfinished.iter().any(|span| span.overlaps(tag.rect)))
+    });
     tags.retain_mut(|tag| match (tag.event, tag.home) {
         (Some(event), Home::Wall) => has_happened(&event) && tag.rect.right() <= edge,
         (Some(event), _) => has_happened(&event) && tag.rect.x <= edge + BEYOND / 2,
@@ -114,6 +121,27 @@ fn remove_later(plot: &mut Plot, frame: &Frame<'_>, step: &StoryStep, edge: Px) 
     plot.arrows.retain(|arrow| arrow.messages.iter().any(has_happened));
     plot.violations.retain(|violation| violation.x <= x);
     plot.discs.retain(|disc| disc.number <= step.number);
+    plot.waits.retain(|wait| wait.x2 <= edge);
+    plot.axis.ticks.retain(|(x, _)| *x <= edge);
+    plot.axis.breaks.retain(|(_, end, _)| *end <= edge);
+    if plot.violations.is_empty() {
+        plot.chain.clear();
+    }
+}
+
+/// The marks that go on beyond the edge, and whose labels tell how long they last or how they end.
+fn unfinished_spans(plot: &Plot, edge: Px) -> Vec<Rect> {
+    let line = |from: Px, to: Px, y: Px| Rect::new(from, y - 10, to - from, 20);
+    let mut spans: Vec<Rect> = plot.bands.iter().map(|band| band.rect).collect();
+    spans.extend(plot.waits.iter().map(|wait| line(wait.x1, wait.x2, wait.y1)));
+    spans.extend(plot.timers.iter().map(|timer| line(timer.from, timer.to, timer.y)));
+    for shape in &plot.shapes {
+        if let Shape::Strip(rect, ..) = shape {
+            spans.push(*rect);
+        }
+    }
+    spans.retain(|span| span.right() > edge);
+    spans
 }
 
 /// True if a tag belongs to a partition that begins at `x` or earlier.
@@ -131,6 +159,7 @@ pub(super) fn pages(mut layout: Layout) -> Vec<Layout> {
         let mut page = Layout { plot, cover, snapshots, ..layout.clone() };
         if cover.is_some() && page.plot.violations.is_empty() {
             page.finding.fill(String::new());
+            page.legend.retain(|item| item.mark != LegendMark::Chain);
         }
         page.captions.retain(|caption| caption.number == number);
         page.desc = page.captions.iter().map(|caption| caption.lines.join(" ")).collect();

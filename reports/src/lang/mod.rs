@@ -105,6 +105,11 @@ pub(crate) fn timer_title(name: &str) -> String {
     title.flatten().unwrap_or_else(|| name.replace('-', " "))
 }
 
+/// A fact with its details in words, if the language has an entry for it.
+pub(crate) fn fact_words(notation: &str) -> Option<String> {
+    with(|translator| translator.phrase(&format!("fact {notation}"))).flatten()
+}
+
 /// The templates that were needed in the current scope and have no translation.
 pub fn untranslated() -> Vec<String> {
     with(Translator::untranslated).unwrap_or_default()

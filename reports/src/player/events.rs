@@ -1,8 +1,8 @@
 //! The events of a run for the player: each is an input of a node with all its effects.
 //!
 //! Of a longer run, the 20,000 events nearest to the story are kept; each gap is one event with the
-//! state at its end. The fields of messages and the settings of timers (`Trace::fields`,
-//! `Trace::timers`) are no events; only a recording of everything has them.
+//! state at its end. The fields of messages, the settings of timers and the variables of nodes
+//! are no events; only a recording of everything has them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -101,6 +101,7 @@ impl Events {
             }
         }
         builder.add_timers();
+        builder.add_variables();
         builder.events
     }
 
@@ -115,7 +116,7 @@ impl Events {
     }
 
     /// The same, or the gap of an omitted record.
-    fn at_or_before(&self, record: EventId) -> usize {
+    pub(super) fn at_or_before(&self, record: EventId) -> usize {
         self.of_record.range(..=record).next_back().map_or(0, |(_, event)| *event)
     }
 }
@@ -299,6 +300,24 @@ impl<'t> Builder<'t> {
             let lasts = ended.map(|ended| ended - set);
             let running = RunningTimer(part, set, lasts, micros(timer.due), micros(times[set]));
             self.events.timers.push(running);
+        }
+    }
+
+    /// Adds the variables of nodes as rows of their states. A gap has only the last ones.
+    fn add_variables(&mut self) {
+        let mut last_in_event = BTreeMap::new();
+        for variables in self.trace.variables() {
+            let event = self.events.at_or_before(variables.step);
+            last_in_event.insert((variables.node, event), &variables.rows);
+        }
+        let mut shown: BTreeMap<NodeId, NodeView> = BTreeMap::new();
+        for ((node, event), rows) in last_in_event {
+            let new = NodeView { rows: rows.clone(), cells: Vec::new() };
+            let old = shown.entry(node).or_default();
+            for change in parts::changes(old, &new) {
+                self.put(event, Some(node), change);
+            }
+            *old = new;
         }
     }
 

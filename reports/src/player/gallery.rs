@@ -4,8 +4,8 @@ use std::fmt::Write;
 
 use super::page::{escaped, page, translated};
 
-pub(super) const TITLE: &str = "Partitura gallery";
-pub(super) const ABOUT: &str = "Each figure is one run. Open it to step through its events.";
+const TITLE: &str = "Partitura gallery";
+const ABOUT: &str = "Each figure is one run. Open it to step through its events.";
 pub(super) const STYLE: &str = include_str!("../../web/gallery.css");
 
 /// A scenario or a variant in the gallery.
@@ -69,14 +69,19 @@ pub(super) fn cards(exhibits: &[&Exhibit]) -> Vec<String> {
 /// The links to the players of an exhibit, after their label.
 pub(super) fn players(exhibit: &Exhibit) -> String {
     let link = |system: &String| {
-        format!("<a href=\"{}\">{}</a>", player_path(exhibit, system), escaped(system))
+        format!(
+            "<a href=\"{}\">{}</a>",
+            escaped(&player_path(&exhibit.name, system)),
+            escaped(system)
+        )
     };
     let links: Vec<String> = exhibit.systems.iter().map(link).collect();
     format!("{}: {}", translated("Player"), links.join(" · "))
 }
 
-fn player_path(exhibit: &Exhibit, system: &str) -> String {
-    escaped(&format!("{}/{system}/report.html", exhibit.name))
+/// The path of the player of a lesson's system, from the root of the site.
+pub fn player_path(lesson: &str, system: &str) -> String {
+    format!("{lesson}/{system}/report.html")
 }
 
 /// The picture of a scenario, and a folded one for each of its variants.
@@ -97,8 +102,11 @@ fn body(exhibit: &Exhibit) -> String {
     let figure = translated("Figure");
     let players = players(exhibit);
     let picture = format!("{name}/{picture}");
-    let target =
-        if let [system] = &systems[..] { player_path(exhibit, system) } else { picture.clone() };
+    let target = if let [system] = &systems[..] {
+        escaped(&player_path(&exhibit.name, system))
+    } else {
+        picture.clone()
+    };
     format!(
         "<p id=\"{name}\">{lesson}</p>\n<code>{command}</code>\n\
          <p><a href=\"{picture}\">SVG</a> · {players}</p>\n<a href=\"{target}\">\

@@ -11,6 +11,7 @@ mod events;
 mod gallery;
 mod page;
 mod parts;
+mod questions;
 mod shared;
 mod site;
 mod sweep;
@@ -20,9 +21,11 @@ pub use gallery::{Exhibit, gallery};
 pub use sweep::{ShownFailure, SweepPictures, sweep_page};
 #[doc(hidden)]
 pub use {
+    gallery::player_path,
     page::page,
-    shared::gallery_player,
-    site::{GalleryEntry, gallery_files},
+    questions::asked,
+    shared::{Link, Place, course_player, gallery_player},
+    site::{Chapter, GalleryEntry, Lesson, Site, gallery_files},
     sweep::html::prose,
 };
 
@@ -71,6 +74,7 @@ const SCRIPT: &str = concat!(
     include_str!("../../web/change-dialogs.js"),
     include_str!("../../web/change-form.js"),
     include_str!("../../web/pointer.js"),
+    include_str!("../../web/questions.js"),
     include_str!("../../web/controls.js"),
     include_str!("../../web/main.js"),
 );
@@ -170,6 +174,7 @@ fn run_data(report: &Report, story: &Story, figure: &str, events_max: usize) -> 
     let chains = graph.as_ref().map(|graph| chains(report, account.as_ref(), graph));
     let chains = chains.unwrap_or_default();
     let anchors = story.steps.iter().map(|step| step.event);
+    let anchors = anchors.chain(questions::of(report).into_iter().map(|(event, _)| event));
     let anchors = anchors.chain(chains.iter().flatten().copied()).collect();
     let events = Events::of(trace, graph.as_ref(), &anchors, events_max);
 
@@ -202,6 +207,7 @@ fn run_data(report: &Report, story: &Story, figure: &str, events_max: usize) -> 
         "firstIndex": Positions::of(trace).first,
         "forgotten": trace.forgotten,
         "story": story.collect::<Vec<_>>(),
+        "questions": questions::data(report, &events),
         "chains": chains.collect::<Vec<_>>(),
         "figure": figure,
     });

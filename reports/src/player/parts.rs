@@ -10,7 +10,7 @@ use sim_engine::{
     TraceEvent,
 };
 
-use crate::lang::{invariant_title, timer_title, translate};
+use crate::lang::{fact_words, invariant_title, timer_title, translate};
 use crate::story::{fault_words, words};
 
 /// A kind and its arguments.
@@ -69,6 +69,11 @@ pub(super) fn describe(record: &TraceEvent, trace: &Trace, label: &str) -> Optio
 
 /// Translates the arguments that are words. The others are names, or keys of the scripts.
 pub(super) fn translated(kind: &str, mut arguments: Vec<String>) -> Vec<String> {
+    if kind == "fact"
+        && let Some(sentence) = fact_words(&arguments.join(" "))
+    {
+        return vec![sentence, String::new()];
+    }
     let words: &[usize] = match kind {
         "fact" | "step" | "dialed" | "linkUp" | "linkClosed" => &[],
         "row" | "corrupted" => &[0, 1],

@@ -1,6 +1,8 @@
 //! The players of a gallery, which share their script and their style.
 
-use super::page::{page, translated};
+use std::fmt::Write;
+
+use super::page::{escaped, page, translated};
 use super::{EVENTS_MAX, STYLE, data_elements, packed, run_data, script};
 use crate::figure;
 use crate::preset::Preset;
@@ -9,6 +11,9 @@ use crate::story::Story;
 
 const SCRIPT_FILE: &str = "player.js";
 const STYLE_FILE: &str = "player.css";
+/// The title can be the answer to a question, and the script of the player loads later.
+const HIDE_TITLE: &str = "document.documentElement.dataset.headline = document.title; \
+                          if (/[#&]question=/.test(location.hash)) document.title = '…';";
 /// A longer run keeps the events nearest to its story: long runs would be most of a gallery.
 const RUN_BYTES_MAX: usize = 100_000;
 /// A run keeps this many events, whatever their size.
@@ -21,12 +26,60 @@ pub(super) fn files() -> [(String, String); 2] {
     [(SCRIPT_FILE.to_owned(), script()), (STYLE_FILE.to_owned(), STYLE.to_owned())]
 }
 
+/// A link to a page of a site.
+#[derive(Clone, Debug)]
+pub struct Link {
+    /// The address, from the root of the site.
+    pub path: String,
+    /// The text, in the language of the site.
+    pub title: String,
+}
+
+/// The place of a lesson in a course.
+#[derive(Clone, Debug, Default)]
+pub struct Place {
+    /// The player of the lesson before it.
+    pub previous: Option<Link>,
+    /// The page of its chapter.
+    pub chapter: Option<Link>,
+    /// The player of the lesson after it.
+    pub next: Option<Link>,
+}
+
+impl Place {
+    fn html(&self) -> String {
+        let mut links = String::new();
+        for (class, sign, link) in [
+            ("previous", "←", &self.previous),
+            ("chapter", "↑", &self.chapter),
+            ("next", "→", &self.next),
+        ] {
+            if let Some(Link { path, title }) = link {
+                let [path, title] = [path, title].map(|text| escaped(text));
+                let _ =
+                    write!(links, "<a class=\"{class}\" href=\"../../{path}\">{sign} {title}</a>");
+            }
+        }
+        if links.is_empty() {
+            return links;
+        }
+        format!("<nav id=\"course\" aria-label=\"{}\">{links}</nav>\n", translated("Course"))
+    }
+}
+
 /// The player of a run, for a page two folders below the files of its gallery.
 pub fn gallery_player(report: &Report) -> String {
+    course_player(report, &Place::default())
+}
+
+/// The same player with the links of its place.
+pub fn course_player(report: &Report, place: &Place) -> String {
+    let links = place.html();
     let data = data_elements(report, &small_run(report));
     let notice = translated("This page needs the other files of its gallery.");
     let body = format!(
-        "<link rel=\"stylesheet\" href=\"../../{STYLE_FILE}\">\n\
+        "<script>{HIDE_TITLE}</script>\n\
+         <link rel=\"stylesheet\" href=\"../../{STYLE_FILE}\">\n{links}\
          <p id=\"alone\" hidden>{notice}</p>\n{data}\
          <script src=\"../../{SCRIPT_FILE}\" onerror=\"alone.hidden = false\"></script>\n"
     );

@@ -1,125 +1,251 @@
-//! A gallery as a site: an index with a search, and a page for each chapter.
+//! A course as a site: an index with a search, and a page for each chapter.
 
 use std::fmt::Write;
 
-use super::gallery::{ABOUT, Exhibit, STYLE, TITLE, anchor, cards, players};
+use super::gallery::{Exhibit, STYLE, anchor, cards, players};
 use super::page::{escaped, page, translated};
-use super::shared;
+use super::shared::{self, Link};
 use crate::lang;
 
 const INDEX: &str = "index.html";
+const SEARCH_FILE: &str = "search.js";
+const TITLE: &str = "Partitura course";
+const ABOUT: &str = "Each chapter has a text, figures, and players that step through their runs.";
 const SCRIPT: &str = include_str!("../../web/gallery.js");
+const RANKING: &str = include_str!("../../web/search.js");
 
-/// An exhibit with its chapter, and the texts that find it besides its own.
+/// All pages of a course. Its texts are in the language of the site.
+#[derive(Clone, Debug, Default)]
+pub struct Site {
+    /// Replaces the usual name of the site.
+    pub title: Option<String>,
+    /// HTML that replaces the usual sentence above the chapters.
+    pub introduction: Option<String>,
+    /// The chapters, in order.
+    pub chapters: Vec<Chapter>,
+    /// `SearchIndex` of `web/search.d.ts`, as JSON. Without it, the site has no search.
+    pub search: Option<String>,
+}
+
+/// A page with a text, and then the figures of its lessons.
+#[derive(Clone, Debug, Default)]
+pub struct Chapter {
+    /// The file name of the page, without extension.
+    pub name: String,
+    /// Its heading.
+    pub title: String,
+    /// The links to the sections of the text.
+    pub sections: Vec<Link>,
+    /// The text as HTML, up to the heading of its exercises if it has one.
+    pub text: String,
+    /// The rest of the text. The questions of the lessons precede it.
+    pub exercises: Option<String>,
+    /// True if the text is English although the site is not.
+    pub is_untranslated: bool,
+    /// The lessons, in order.
+    pub lessons: Vec<Lesson>,
+}
+
+/// A scenario of a chapter.
+#[derive(Clone, Debug)]
+pub struct Lesson {
+    /// Its figure and its players.
+    pub exhibit: Exhibit,
+    /// The questions that its players ask.
+    pub questions: Vec<Link>,
+}
+
+impl Site {
+    /// The paths and texts of all pages, and of the files that the players share.
+    pub fn files(&self) -> Vec<(String, String)> {
+        let mut files = vec![(INDEX.to_owned(), self.index())];
+        for chapter in &self.chapters {
+            files.push((chapter.file(), self.page_of(chapter)));
+        }
+        files.extend(shared::files());
+        if let Some(index) = &self.search {
+            let script = format!("\"use strict\";\nconst SEARCH = {index};\n{RANKING}");
+            files.push((SEARCH_FILE.to_owned(), script));
+        }
+        files
+    }
+
+    fn title(&self) -> String {
+        self.title.clone().unwrap_or_else(|| lang::translate(TITLE).into_owned())
+    }
+
+    fn index(&self) -> String {
+        let heading = escaped(&self.title());
+        let about = format!("<p>{}</p>\n", translated(ABOUT));
+        let introduction = self.introduction.as_ref().unwrap_or(&about);
+        let form = self.search_form();
+        let count = escaped(&lang::template("Scenarios found: {0}"));
+        let mut body = format!(
+            "<header>\n<h1>{heading}</h1>\n<section class=\"text\">\n{introduction}</section>\n\
+             {form}</header>\n<main>\n\
+             <p id=\"count\" role=\"status\" data-text=\"{count}\"></p>\n<ul id=\"found\" hidden>\n"
+        );
+        for chapter in &self.chapters {
+            body.extend(chapter.lessons.iter().map(|it| chapter.search_result(&it.exhibit)));
+        }
+        let previews: String = self.chapters.iter().map(Chapter::preview).collect();
+        let _ = writeln!(body, "</ul>\n<div id=\"chapters\">\n{previews}</div>\n</main>");
+        if self.search.is_some() {
+            let _ = writeln!(body, "<script src=\"{SEARCH_FILE}\"></script>");
+        }
+        with_script(self.title(), &body)
+    }
+
+    fn page_of(&self, chapter: &Chapter) -> String {
+        let site = escaped(&self.title());
+        let form = self.search_form();
+        let content = chapter.html();
+        let label = translated("Chapters");
+        let links: String = self.chapters.iter().map(Chapter::link).collect();
+        let body = format!(
+            "<header class=\"above\">\n<a href=\"{INDEX}\">{site}</a>\n{form}</header>\n\
+             <main>\n{content}</main>\n\
+             <footer><nav aria-label=\"{label}\">\n{links}</nav></footer>\n"
+        );
+        with_script(chapter.title.clone(), &body)
+    }
+
+    /// The index shows the results of any page.
+    fn search_form(&self) -> String {
+        if self.search.is_none() {
+            return String::new();
+        }
+        let search = translated("Search");
+        let hint = translated("Term, title or name, in English or Chinese");
+        format!(
+            "<form action=\"{INDEX}\" role=\"search\">\
+             <input type=\"search\" name=\"q\" aria-label=\"{search}\" placeholder=\"{hint}\">\
+             <button>{search}</button></form>\n"
+        )
+    }
+}
+
+fn with_script(title: String, body: &str) -> String {
+    page(
+        &lang::fragment(title),
+        STYLE,
+        &format!("{body}<script>\n\"use strict\";\n{SCRIPT}</script>\n"),
+    )
+}
+
+impl Chapter {
+    /// The path of its page.
+    pub fn file(&self) -> String {
+        format!("{}.html", self.name)
+    }
+
+    fn link(&self) -> String {
+        link(&Link { path: self.file(), title: self.title.clone() })
+    }
+
+    /// Its card in the index. Links to `index.html` name a chapter by the id of the heading.
+    fn preview(&self) -> String {
+        let id = anchor(&self.title);
+        let mut card = format!("<article>\n<h2 id=\"{id}\">{}</h2>\n", self.link());
+        if let Some(Lesson { exhibit, .. }) = self.lessons.first() {
+            let file = escaped(&self.file());
+            let picture = escaped(&format!("{}/{}", exhibit.name, exhibit.picture));
+            let title = escaped(&exhibit.title);
+            let _ = writeln!(
+                card,
+                "<a href=\"{file}\"><img src=\"{picture}\" alt=\"{title}\" loading=\"lazy\"></a>"
+            );
+        }
+        card + "</article>\n"
+    }
+
+    fn search_result(&self, exhibit: &Exhibit) -> String {
+        let Exhibit { name, title, lesson, .. } = exhibit;
+        let [name, title, lesson] = [name, title, lesson].map(|text| escaped(text));
+        let file = escaped(&self.file());
+        let chapter = escaped(&self.title);
+        let players = players(exhibit);
+        format!(
+            "<li data-name=\"{name}\"><a href=\"{file}#{name}\">{title}</a>\n<p>{lesson}</p>\n\
+             <p>{chapter} · <code>{name}</code> · {players}</p></li>\n"
+        )
+    }
+
+    fn html(&self) -> String {
+        let mut html = format!("<h1>{}</h1>\n", escaped(&self.title));
+        let figures = translated("Figures");
+        if !self.sections.is_empty() {
+            let _ = writeln!(html, "<nav aria-label=\"{}\">", translated("Contents"));
+            html.extend(self.sections.iter().map(link));
+            if !self.lessons.is_empty() {
+                let _ = writeln!(html, "<a href=\"#_figures\">{figures}</a>");
+            }
+            html.push_str("</nav>\n");
+        }
+        if self.is_untranslated {
+            let _ =
+                writeln!(html, "<p>{}</p>", translated("This chapter has no Chinese version yet."));
+        }
+        let language = if self.is_untranslated { " lang=\"en\"" } else { "" };
+        let _ = write!(html, "<section class=\"text\"{language}>\n{}", self.text);
+        html.push_str(&self.questions());
+        html.push_str(self.exercises.as_deref().unwrap_or_default());
+        html.push_str("</section>\n");
+        if !self.lessons.is_empty() {
+            let exhibits: Vec<&Exhibit> = self.lessons.iter().map(|it| &it.exhibit).collect();
+            let cards = cards(&exhibits).concat();
+            // No lesson and no heading has a name that begins with an underscore.
+            let _ = writeln!(html, "<h2 id=\"_figures\">{figures}</h2>\n<div>\n{cards}</div>");
+        }
+        html
+    }
+
+    /// The links to the questions of all lessons, with a heading unless the text has one for them.
+    fn questions(&self) -> String {
+        let questions = self.lessons.iter().flat_map(|lesson| &lesson.questions);
+        let items: Vec<String> = questions.map(|it| format!("<li>{}</li>\n", link(it))).collect();
+        if items.is_empty() {
+            return String::new();
+        }
+        let mut html = String::new();
+        if self.exercises.is_none() {
+            let _ = writeln!(html, "<h2>{}</h2>", translated("Questions"));
+        }
+        let about =
+            translated("These questions open in the player, which shows the answer after yours.");
+        let _ = writeln!(html, "<p>{about}</p>\n<ul class=\"questions\">\n{}</ul>", items.concat());
+        html
+    }
+}
+
+fn link(Link { path, title }: &Link) -> String {
+    format!("<a href=\"{}\">{}</a>\n", escaped(path), escaped(title))
+}
+
+/// An exhibit with its chapter.
 #[derive(Clone, Debug)]
 pub struct GalleryEntry {
     /// What the page of the chapter shows. Its group is the title of the chapter.
     pub exhibit: Exhibit,
     /// The file name of the chapter's page, without extension.
     pub chapter: String,
-    /// The title in the language that the gallery does not show.
+    /// Not used.
     pub other_title: String,
-    /// Further texts that the search reads.
+    /// Not used.
     pub keywords: Vec<String>,
 }
 
-struct Chapter<'e> {
-    file: String,
-    first: &'e Exhibit,
-    cards: Vec<String>,
-}
-
-impl<'e> Chapter<'e> {
-    fn of(entries: &'e [GalleryEntry]) -> Option<Self> {
-        let first = entries.first()?;
-        let exhibits: Vec<&Exhibit> = entries.iter().map(|entry| &entry.exhibit).collect();
-        Some(Self { file: chapter_file(first), first: &first.exhibit, cards: cards(&exhibits) })
-    }
-
-    fn link(&self) -> String {
-        let file = escaped(&self.file);
-        let title = escaped(&self.first.group);
-        format!("<a href=\"{file}\">{title} ({})</a>", self.cards.len())
-    }
-
-    /// Its card in the index. Links to `index.html` name a chapter by the id of the heading.
-    fn preview(&self) -> String {
-        let id = anchor(&self.first.group);
-        let link = self.link();
-        let file = escaped(&self.file);
-        let picture = escaped(&format!("{}/{}", self.first.name, self.first.picture));
-        let title = escaped(&self.first.title);
-        format!(
-            "<article>\n<h2 id=\"{id}\">{link}</h2>\n<a href=\"{file}\">\
-             <img src=\"{picture}\" alt=\"{title}\" loading=\"lazy\"></a>\n</article>\n"
-        )
-    }
-
-    fn html(&self, links: &str) -> String {
-        let title = escaped(&self.first.group);
-        let cards = self.cards.concat();
-        let content = format!(
-            "<main>\n<h2>{title}</h2>\n<div>\n{cards}</div>\n</main>\n\
-             <footer><nav>\n{links}\n</nav></footer>\n"
-        );
-        framed(&lang::fragment(self.first.group.clone()), &content)
-    }
-}
-
-/// The paths and texts of all pages, and of the files that the players share. The entries of a
-/// chapter must be adjacent.
+/// The files of a [`Site`] that has only figures. The entries of a chapter must be adjacent.
 pub fn gallery_files(entries: &[GalleryEntry]) -> Vec<(String, String)> {
-    let chapters = entries.chunk_by(|a, b| a.chapter == b.chapter);
-    let chapters: Vec<Chapter<'_>> = chapters.filter_map(Chapter::of).collect();
-    let links = chapters.iter().map(Chapter::link).collect::<Vec<_>>().join("\n");
-    let mut files = vec![(INDEX.to_owned(), index(entries, &chapters))];
-    files.extend(chapters.iter().map(|chapter| (chapter.file.clone(), chapter.html(&links))));
-    files.extend(shared::files());
-    files
-}
-
-fn chapter_file(entry: &GalleryEntry) -> String {
-    format!("{}.html", entry.chapter)
-}
-
-fn index(entries: &[GalleryEntry], chapters: &[Chapter<'_>]) -> String {
-    let count = escaped(&lang::template("Scenarios found: {0}"));
-    let mut content = format!(
-        "<main>\n<p id=\"count\" role=\"status\" data-text=\"{count}\"></p>\n\
-         <ul id=\"found\" hidden>\n"
-    );
-    content.extend(entries.iter().map(search_result));
-    let previews: String = chapters.iter().map(Chapter::preview).collect();
-    let _ = writeln!(content, "</ul>\n<div id=\"chapters\">\n{previews}</div>\n</main>");
-    framed(TITLE, &content)
-}
-
-fn search_result(entry: &GalleryEntry) -> String {
-    let Exhibit { name, title, lesson, group, .. } = &entry.exhibit;
-    let [name, title, lesson, group] = [name, title, lesson, group].map(|text| escaped(text));
-    let other_title = escaped(&entry.other_title);
-    let keywords = escaped(&entry.keywords.join(" "));
-    let file = escaped(&chapter_file(entry));
-    let players = players(&entry.exhibit);
-    format!(
-        "<li data-titles=\"{name} {other_title}\" data-keywords=\"{keywords}\">\
-         <a href=\"{file}#{name}\">{title}</a>\n<p>{lesson}</p>\n\
-         <p>{group} · <code>{name}</code> · {players}</p></li>\n"
-    )
-}
-
-/// A page below the heading and the search field. The index shows the results of any page.
-fn framed(title: &str, content: &str) -> String {
-    let [heading, about, search] = [TITLE, ABOUT, "Search"].map(translated);
-    let hint = translated("Title, lesson or name, in English or Chinese");
-    let body = format!(
-        "<header>\n<h1><a href=\"{INDEX}\">{heading}</a></h1>\n<p>{about}</p>\n\
-         <form action=\"{INDEX}\" role=\"search\">\
-         <input type=\"search\" name=\"q\" aria-label=\"{search}\" placeholder=\"{hint}\">\
-         <button>{search}</button></form>\n</header>\n\
-         {content}<script>\n\"use strict\";\n{SCRIPT}</script>\n"
-    );
-    page(title, STYLE, &body)
+    let lesson = |it: &GalleryEntry| Lesson { exhibit: it.exhibit.clone(), questions: Vec::new() };
+    let chapter = |own: &[GalleryEntry]| Chapter {
+        name: own[0].chapter.clone(),
+        title: own[0].exhibit.group.clone(),
+        lessons: own.iter().map(lesson).collect(),
+        ..Chapter::default()
+    };
+    let chapters = entries.chunk_by(|a, b| a.chapter == b.chapter).map(chapter).collect();
+    Site { chapters, ..Site::default() }.files()
 }
 
 #[cfg(test)]
@@ -128,7 +254,7 @@ mod tests {
 
     fn entry(chapter: &str, name: &str, text: &str) -> GalleryEntry {
         let exhibit = Exhibit {
-            group: format!("About {chapter}"),
+            group: format!("About {chapter}{text}"),
             name: name.to_owned(),
             picture: "one/figure.svg".to_owned(),
             systems: vec!["one".to_owned()],
@@ -139,8 +265,8 @@ mod tests {
         GalleryEntry {
             exhibit,
             chapter: chapter.to_owned(),
-            other_title: text.to_owned(),
-            keywords: vec![text.to_owned()],
+            other_title: String::new(),
+            keywords: Vec::new(),
         }
     }
 
@@ -151,7 +277,7 @@ mod tests {
         let paths: Vec<&str> = files.iter().map(|(path, _)| path.as_str()).collect();
         assert_eq!(paths, ["index.html", "raft.html", "zab.html", "player.js", "player.css"]);
         let index = &files[0].1;
-        assert!(index.contains("<h2 id=\"about-raft\"><a href=\"raft.html\">About raft (1)</a>"));
+        assert!(index.contains("<h2 id=\"about-raft\"><a href=\"raft.html\">About raft</a>"));
         assert!(index.contains("href=\"raft.html#a@b\""));
         let raft = &files[1].1;
         assert!(raft.contains("id=\"a@b\"") && !raft.contains("c/one/report.html"));

@@ -63,7 +63,7 @@ pub(super) enum Command {
     Show(ShowArguments),
     /// Explain a term, an invariant, a setting, an error reply or any other name
     Explain(ExplainArguments),
-    /// Write a web page with the figure and the player of every scenario
+    /// Write the course, or your selection of lessons, as a website
     Gallery(GalleryArguments),
     /// Test a program in any language that speaks Maelstrom's protocol
     #[cfg(unix)]
@@ -144,6 +144,10 @@ pub(crate) struct RunArguments {
     /// Figure layout: figure, readme, slide, steps, poster
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = Preset::Figure)]
     pub(super) preset: Preset,
+    /// Also draw the diagram alone for a printed column of this width, such as 15cm
+    #[arg(long, value_name = "WIDTH", value_parser = super::column::pixels)]
+    #[arg(conflicts_with_all = ["preset", "picture"])]
+    pub(super) column: Option<u16>,
     /// Content of figure and text: lesson or full
     #[arg(long, value_enum, value_name = "LEVEL", hide_possible_values = true)]
     #[arg(default_value_t = Detail::Lesson)]

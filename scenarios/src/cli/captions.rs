@@ -59,13 +59,26 @@ fn unknown_columns(report: &Report) -> String {
     notes
 }
 
-/// A note if the run lacks a decisive event.
+/// A note if the run lacks a decisive event, or else one for each question without an answer.
 fn missing_event(scenario: &Scenario, report: &Report) -> Option<String> {
-    let prepared = prepare(scenario, &report.system, None).ok().filter(|_| report.is_met())?;
-    let index = prepared.missing_decisive_event(&report.trace)?;
-    Some(format!(
-        "note: `figure` is ignored for {}: after the earlier entries, no event fits \
-         `figure.shows[{index}]` and fills its placeholders\n",
-        report.system
-    ))
+    if !report.is_met() {
+        return None;
+    }
+    let prepared = prepare(scenario, &report.system, None).ok()?;
+    if let Some(index) = prepared.missing_decisive_event(&report.trace) {
+        return Some(format!(
+            "note: `figure` is ignored for {}: after the earlier entries, no event fits \
+             `figure.shows[{index}]` and fills its placeholders\n",
+            report.system
+        ));
+    }
+    let mut notes = String::new();
+    for index in prepared.unanswered_questions(&report.trace) {
+        let _infallible = writeln!(
+            notes,
+            "note: `figure.questions[{index}]` is left out: a placeholder has no value, or the \
+             answer is neither a whole number nor different from a choice in `wrong`"
+        );
+    }
+    Some(notes)
 }

@@ -36,6 +36,21 @@ pub(crate) struct Indexed {
     pub(super) faults: Vec<String>,
 }
 
+impl Indexed {
+    /// Its names, tags, title and lesson, as one [`plain`] text.
+    pub(super) fn plain_text(&self) -> String {
+        let texts = [&self.name, &self.title, &self.lesson, &self.family].into_iter();
+        let lists =
+            self.systems.iter().chain(&self.protocols).chain(&self.mutants).chain(&self.tags);
+        texts.chain(lists).map(|text| plain(text)).collect::<Vec<_>>().join(" ")
+    }
+
+    /// The same for its title and its lesson in the current language.
+    pub(super) fn plain_translation(&self) -> String {
+        [&self.title, &self.lesson].map(|text| plain(&reports::lang::template(text))).join(" ")
+    }
+}
+
 /// All scenarios of the catalog, each followed by its variants.
 pub(super) fn all() -> Vec<Indexed> {
     // A test loads every scenario of the catalog and every variant.
@@ -47,7 +62,7 @@ pub(super) fn all() -> Vec<Indexed> {
     catalog::ALL.iter().flat_map(with_variants).flatten().collect()
 }
 
-fn indexed(scenario: &Scenario, purpose: Purpose) -> Indexed {
+pub(super) fn indexed(scenario: &Scenario, purpose: Purpose) -> Indexed {
     let file = &scenario.file;
     let variant = scenario.variant.as_ref();
     let expect = variant.and_then(|variant| variant.expect.as_ref()).unwrap_or(&file.expect);
@@ -170,11 +185,7 @@ impl Selection {
 
     /// Whether the words occur in the names, tags, title or lesson of a scenario.
     pub(super) fn has(&self, one: &Indexed) -> bool {
-        let text = [&one.name, &one.title, &one.lesson, &one.family].into_iter();
-        let translated = [&one.title, &one.lesson].map(|text| reports::lang::template(text));
-        let lists = one.systems.iter().chain(&one.protocols).chain(&one.mutants);
-        let lists = lists.chain(&one.tags).chain(&translated);
-        let text = text.chain(lists).map(|text| plain(text)).collect::<Vec<_>>().join(" ");
+        let text = format!("{} {}", one.plain_text(), one.plain_translation());
         self.lesson == Some(&one.name)
             || self.together.occurs_in(&text)
             || self.apart.iter().all(|word| word.occurs_in(&text))

@@ -94,5 +94,6 @@ const fn is_of_lesson(meaning: &Meaning) -> bool {
             | Meaning::Tags(_)
             | Meaning::Omits(_)
             | Meaning::Concludes(_)
+            | Meaning::Asks(_)
     )
 }

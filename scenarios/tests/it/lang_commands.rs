@@ -109,6 +109,45 @@ fn search_is_chinese() {
 }
 
 #[test]
+fn words_of_a_textbook_find_their_lessons() {
+    let folder = Folder::new("lang-list");
+    for (word, lesson) in
+        [("logIndex", "raft-figure7-repair"), ("集中式", "rcl-gossip-convergence-vs-zk-watch")]
+    {
+        let (_, out, notes) = folder.texts(&format!("list {word} --lang zh"));
+        assert_eq!(out.split_whitespace().next(), Some(lesson), "{out}{notes}");
+    }
+}
+
+#[test]
+fn errors_of_list_and_explain_are_chinese_and_suggest_something() {
+    let folder = Folder::new("lang-errors");
+    for (words, part) in [
+        ("list 量子纠缠", "没有场景包含 `量子纠缠`\n提示：含有相同汉字的术语：`"),
+        ("list xqzxqzxqz", "提示：`partitura list --lang zh`"),
+        ("list --family rafts", "`rafts`\n提示：是不是要找 `raft`？\n"),
+        ("explain 量子纠缠", "未知的名称 `量子纠缠`\n提示：含有相同汉字的术语：`"),
+        ("explain quorom", "提示：是不是要找 `quorum`？\n"),
+    ] {
+        let (code, _, notes) = folder.texts(&format!("{words} --lang zh"));
+        assert!(code == 2 && notes.starts_with("错误：") && notes.contains(part), "{notes}");
+        assert_chinese(&notes);
+    }
+}
+
+#[test]
+fn steps_expectations_and_settings_are_chinese() {
+    let folder = Folder::new("lang-show");
+    let out = chinese(&folder, "show split-brain");
+    for part in ["n1 至 n5（服务器）", "“选举安全性”", "0 ms 时：触发 n1 的选举定时器"]
+    {
+        assert!(out.contains(part), "{part}: {out}");
+    }
+    let out = chinese(&folder, "explain max_inflight");
+    assert!(out.contains("尚未得到确认"), "{out}");
+}
+
+#[test]
 fn each_invariant_has_a_title() {
     let _language = Translations::load(Lang::Zh, &[]).unwrap().enter(None);
     let invariants = registry::ALL.iter().flat_map(|protocol| protocol.invariants.iter());

@@ -22,8 +22,9 @@ impl<N: Node> Simulation<N> {
         self.sink.declare_more(cause, self.effects.take_meanings());
         self.note_ended_timers(id, cause);
         let host = &mut self.hosts[id.index()];
-        let Some(view) = host.memory().map(Node::view) else { return };
-        let view = EventKind::Viewed(view.with_names(&self.node_list));
+        let Some(node) = host.memory() else { return };
+        self.sink.internals.set_variables(id, cause, node.variables(&self.node_list));
+        let view = EventKind::Viewed(node.view().with_names(&self.node_list));
         if host.last_view.is_some_and(|index| self.sink.get(index).what == view) {
             return;
         }

@@ -1,8 +1,8 @@
-//! The fields of the messages of a trace, and its timers.
+//! The fields of the messages of a trace, its timers, and the variables of its nodes.
 
 use super::events::Trace;
 use crate::id::EventId;
-use crate::protocol::node::TimerSetting;
+use crate::protocol::node::{TimerSetting, Variables};
 
 impl Trace {
     /// Returns a message as `Debug` writes it, for people. A long text is cut. `None` unless
@@ -14,5 +14,10 @@ impl Trace {
     /// Returns each setting of a timer, in order; none unless everything was recorded.
     pub fn timers(&self) -> &[TimerSetting] {
         self.node_list.notes.as_ref().map_or(&[], |notes| notes.internals.timers())
+    }
+
+    /// Returns each change of a node's variables, in order; none unless everything was recorded.
+    pub fn variables(&self) -> &[Variables] {
+        self.node_list.notes.as_ref().map_or(&[], |notes| notes.internals.variables())
     }
 }

@@ -1,12 +1,16 @@
 //! What figures and captions show of a server: its log, and named values such as `{old.copies}`.
 
-use sim_engine::{Cell, Detail, Meaning, NodeView, Row};
+use sim_engine::{Cell, Detail, Meaning, NodeList, NodeView, Row};
 
+use super::progress::Progress;
 use super::{Role, Server};
+use crate::raft::RaftRole;
 use crate::raft::state::{Durable, Payload};
 
 /// Maximum number of log entries in a view, in addition to the first one.
 const VIEW_CELLS: u64 = 24;
+/// The player lists the progress of at most this many followers.
+const FOLLOWERS_SHOWN: usize = 16;
 
 impl Server {
     /// The last entry of the log, on how many servers the leader knows it to be, and the majority.
@@ -52,6 +56,27 @@ impl Server {
         NodeView { cells: cells(&self.durable, self.commit), rows }
     }
 
+    /// The state of Figure 2 in the Raft paper that the view lacks, and a candidate's votes.
+    pub(in crate::raft) fn variables(&self, nodes: &NodeList<RaftRole>) -> Vec<Row> {
+        let mut rows = Vec::new();
+        if let Some(candidate) = self.durable.vote {
+            rows.push(Row::plain("votedFor", nodes.name(candidate)));
+        }
+        match &self.role {
+            Role::Follower => {}
+            Role::PreCandidate(votes) | Role::Candidate(votes) => {
+                let voters: Vec<&str> = votes.granted.iter().map(|id| nodes.name(*id)).collect();
+                rows.push(Row::plain("votes from", voters.join(" ")));
+            }
+            Role::Leader(leader) => {
+                rows.push(Row::plain("nextIndex", by_peer(&leader.progress, nodes, |it| it.next)));
+                let matched = by_peer(&leader.progress, nodes, |it| it.matched);
+                rows.push(Row::plain("matchIndex", matched));
+            }
+        }
+        rows
+    }
+
     pub(in crate::raft) fn meanings(&self) -> Vec<Meaning> {
         let mut meanings = vec![Meaning::CommittedUpTo(self.commit)];
         meanings.extend(matches!(self.role, Role::Candidate(_)).then_some(Meaning::Campaigns));
@@ -68,6 +93,18 @@ impl Server {
     pub(in crate::raft) fn disk_view(durable: &Durable) -> NodeView {
         NodeView { cells: cells(durable, 0), rows: Vec::new() }
     }
+}
+
+/// One index for each follower: `n2=5 n3=4`.
+fn by_peer(all: &[Progress], nodes: &NodeList<RaftRole>, index: fn(&Progress) -> u64) -> String {
+    let mut pairs = Vec::new();
+    for progress in all.iter().take(FOLLOWERS_SHOWN) {
+        pairs.push(format!("{}={}", nodes.name(progress.peer), index(progress)));
+    }
+    if all.len() > FOLLOWERS_SHOWN {
+        pairs.push("…".to_owned());
+    }
+    pairs.join(" ")
 }
 
 /// The indices of the entries in a view: the first one, and the latest ones.

@@ -6,6 +6,7 @@ use super::Part;
 use super::faults::Hindrance;
 use super::landmarks::is_open_lack;
 use super::reason::{Kind, Reason};
+use super::standstill::has_led_since;
 use super::walk::Walk;
 use crate::story::Window;
 
@@ -47,6 +48,9 @@ fn lack_during(walk: &Walk<'_, '_>, part: &Part) -> Option<Part> {
         walk.scene.trace.meanings(step).iter().find_map(|meaning| {
             let Meaning::Waited(wait) = meaning else { return None };
             let voters = voters_of(wait).filter(|voters| voters.contains(&node))?;
+            if has_led_since(walk.scene, step, from) {
+                return None;
+            }
             let span = without_majority(walk, voters, step, part.span)?;
             Some(Part { span, reason: Reason::declared(walk.scene, step.node?, wait) })
         })

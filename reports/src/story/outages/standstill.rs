@@ -266,15 +266,20 @@ fn obstacle<'a>(
         let events = scene.events_between(window.from, window.to);
         events.flat_map(|event| obstacles_of(scene, event).map(move |found| (event, found)))
     };
-    // A node that has led since then has found what it lacked.
     let is_outdated = |(event, found): &(&TraceEvent, Obstacle<'_>)| {
-        let mut since = scene.states.iter().filter(|it| event.at < it.from && it.from <= span.from);
-        found.is_lack() && since.any(|state| Some(state.node) == event.node && state.standing.leads)
+        found.is_lack() && has_led_since(scene, event, span.from)
     };
     let current = declared(searched).filter(|found| found.0.at >= span.from || !is_outdated(found));
     let (last, obstacle) = current.max_by_key(|(_, found)| found.is_lack())?;
     let first = declared(span).find(|(_, found)| found.is_like(obstacle));
     Some((obstacle.reason(scene), first.map_or(last, |(event, _)| event)))
+}
+
+/// True if the node of a step has become leader between it and `until`. It has then found what it
+/// lacked in that step.
+pub(super) fn has_led_since(scene: &Scene<'_>, step: &TraceEvent, until: Instant) -> bool {
+    let mut since = scene.states.iter().filter(|it| step.at < it.from && it.from <= until);
+    since.any(|state| Some(state.node) == step.node && state.standing.leads)
 }
 
 #[derive(Clone, Copy, Debug)]

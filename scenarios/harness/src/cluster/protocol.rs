@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use protocols_kit::time_bounds::Delays;
 use protocols_kit::{REFUSALS, bug};
 use sim_engine::{
-    Branch, BranchEnd, Instant, Interception, Invariant, InvariantInfo, Lexicon, Mutant,
-    MutantInfo, Protocol, Simulation, Spec,
+    Branch, BranchEnd, DiskSpec, Duration, Instant, Interception, Invariant, InvariantInfo,
+    Lexicon, Link, Mutant, MutantInfo, Node, NodeList, Protocol, Simulation, Spec,
 };
 
 use super::host::{Config, HostNode};
@@ -39,6 +40,20 @@ impl Protocol for Hosted {
 
     fn check(config: &Config) -> Result<(), String> {
         config.client_times().check()
+    }
+
+    /// The timeouts of a user's servers are unknown. A client's retry stands for them: random
+    /// delays that exceed it end with the faults.
+    fn recovery_time(
+        config: &Config,
+        _: &NodeList<<HostNode as Node>::Role>,
+        link: &Link,
+        disk: DiskSpec,
+    ) -> Result<Duration, &'static str> {
+        if Delays::of(link, disk).round_trip() > config.client_times().client_retry {
+            return Err("a client repeats its request before a reply can arrive");
+        }
+        Ok(Duration::ZERO)
     }
 
     fn subtitle(_: &Config) -> Vec<String> {

@@ -21,6 +21,9 @@ pub(crate) struct FigureFile {
     /// The sentence with which the terminal ends the lesson. `{2.node}` is a placeholder of entry 2
     /// of `shows`, counted from 0. If absent: the last caption that is not about a fault.
     pub(crate) result: Option<String>,
+    /// What the player asks a student before it shows a decisive event.
+    #[serde(default)]
+    pub(crate) questions: Vec<QuestionFile>,
     /// For a statistical lesson. `shows` is then optional, and serves the terminal and the player.
     pub(crate) chart: Option<ChartFigure>,
     /// The figure of each system is the comparison of all, unless `--system` selects one.
@@ -45,6 +48,31 @@ pub(crate) struct FigureFile {
     /// The named values that lanes show as tags, wherever they change: `broker epoch`.
     #[serde(default)]
     pub(crate) tags: Vec<String>,
+}
+
+/// A question of the player. Its texts have the placeholders of `result`.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct QuestionFile {
+    /// The position in `shows`, from 0, of the entry before which the player stops.
+    pub(crate) before: usize,
+    /// The question. It can use the placeholders of earlier entries.
+    pub(crate) ask: String,
+    /// The right answer. It needs a placeholder of the entry `before` or of a later one, so that it
+    /// comes from the run.
+    pub(crate) answer: String,
+    /// The other choices. Without them, the answer must be a whole number, which the student types.
+    #[serde(default)]
+    pub(crate) wrong: Vec<String>,
+    /// The explanation that follows the answer.
+    pub(crate) because: Option<String>,
+}
+
+impl QuestionFile {
+    fn texts(&self) -> impl Iterator<Item = &str> {
+        let texts = [&self.ask, &self.answer].into_iter().chain(&self.wrong).chain(&self.because);
+        texts.map(String::as_str)
+    }
 }
 
 /// The outage that a figure shows.
@@ -120,13 +148,15 @@ pub(crate) struct ShownFile {
 }
 
 impl super::ScenarioFile {
-    /// The captions, labels and headings of the figure, and the result.
+    /// The captions, labels and headings of the figure, the result and the questions.
     #[doc(hidden)]
     pub fn figure_texts(&self) -> impl Iterator<Item = &str> {
         let entries = self.figure.iter().flat_map(|figure| &figure.shows);
         let texts =
             entries.flat_map(|entry| [&entry.say, &entry.label, &entry.measure, &entry.table]);
         let result = self.figure.iter().map(|figure| &figure.result);
-        texts.chain(result).filter_map(Option::as_deref)
+        let questions = self.figure.iter().flat_map(|figure| &figure.questions);
+        let questions = questions.flat_map(QuestionFile::texts);
+        texts.chain(result).filter_map(Option::as_deref).chain(questions)
     }
 }

@@ -185,6 +185,12 @@ impl Prepared {
         self.figure.missing(trace)
     }
 
+    /// The positions of the entries of `figure.questions` that a recorded run does not answer.
+    #[doc(hidden)]
+    pub fn unanswered_questions(&self, trace: &Trace) -> Vec<usize> {
+        self.figure.unanswered(trace)
+    }
+
     /// The steps and operations drawn for `seed`.
     #[doc(hidden)]
     pub fn drawn(&self, seed: u64) -> Drawn {

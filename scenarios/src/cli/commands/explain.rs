@@ -7,6 +7,7 @@ use partitura::file::{Lang, Named, RECOVERY_ACTIONS, current_name};
 use reports::lang;
 use sim_engine::{Fault, InvariantInfo, MutantClass, MutantInfo};
 
+use super::list::{refusal, similar_terms};
 use crate::cli::answer::Answer;
 use crate::cli::glossary::{self, Term, is_chinese, plain};
 use crate::cli::index::Indexed;
@@ -42,7 +43,7 @@ pub(crate) fn answer(arguments: &ExplainArguments) -> Result<Answer, Problem> {
     let words: Vec<String> = arguments.name.iter().chain(&arguments.words).cloned().collect();
     let name = words.join(" ");
     let language = arguments.lang.unwrap_or(if is_chinese(&name) { Lang::Zh } else { Lang::En });
-    let _language = Translations::load(language, &[])?.enter(None);
+    let _language = Translations::load(language, &[])?.enter_command("explain", None);
     if words.is_empty() {
         return Ok(Answer { out: names(), ..Answer::default() });
     }
@@ -50,7 +51,10 @@ pub(crate) fn answer(arguments: &ExplainArguments) -> Result<Answer, Problem> {
     let mut texts = named(&name, &pages);
     if texts.is_empty() {
         texts.push(format!("{}\n", label(&format!("Related to `{name}`"))));
-        texts.extend(related(&words, &pages)?);
+        match related(&words, &pages) {
+            Ok(found) => texts.extend(found),
+            Err(problem) => return refusal(problem),
+        }
     }
     Ok(Answer { out: localize(&texts.join("\n")), ..Answer::default() })
 }
@@ -88,6 +92,7 @@ fn related(words: &[String], pages: &[Page]) -> Result<Vec<String>, Problem> {
     let is_misspelled = hint.is_some() && !is_chinese(&name);
     let found = if is_misspelled { None } else { index::search(words, None).ok() };
     let Some(found) = found else {
+        let hint = hint.or_else(|| similar_terms(&name));
         let hint = hint.unwrap_or_else(|| "`partitura explain` lists names".to_owned());
         return Err(Problem::new(format!("unknown name `{name}`")).hint(hint));
     };
@@ -333,6 +338,20 @@ mod tests {
         let _language = Translations::load(Lang::Zh, &[]).unwrap().enter(None);
         for (fault, _) in faults() {
             assert!(meaning::chinese(&format!("fault {fault}")).is_some(), "{fault}");
+        }
+    }
+
+    #[test]
+    fn the_settings_of_the_main_systems_are_explained_in_chinese() {
+        let _language = Translations::load(Lang::Zh, &[]).unwrap().enter_command("explain", None);
+        let translated = ["raft", "zab", "redis-replication", "two-phase-commit", "quorum"];
+        let pages = reference::pages();
+        for page in pages.iter().filter(|page| translated.contains(&page.name)) {
+            let settings = page.sections.iter().filter(|section| section.heading == "Settings");
+            for row in settings.flat_map(|section| &section.rows) {
+                let about = lang::template(&without_links(&row.about));
+                assert!(is_chinese(&about), "add it to lang/zh/explain.json: {about}");
+            }
         }
     }
 

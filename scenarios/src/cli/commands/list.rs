@@ -1,19 +1,22 @@
 //! `partitura list`: the scenarios of the catalog with their variants.
 
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::io::IsTerminal;
 
-use partitura::document::Problem;
-use reports::lang::{columns, translate};
+use partitura::document::{Problem, quoted};
+use reports::lang::{columns, current, translate};
 use serde::Serialize;
 
 use crate::cli::answer::Answer;
 use crate::cli::args::{Format, ListArguments};
 use crate::cli::course::{CHAPTERS, Purpose};
+use crate::cli::glossary::{self, is_chinese};
 use crate::cli::index::Indexed;
-use crate::cli::meaning::label;
+use crate::cli::meaning::{chinese, label};
 use crate::cli::program::localize;
-use crate::cli::{index, output};
+use crate::cli::{BAD_INPUT, index, output};
 use crate::registry;
 
 #[derive(Serialize)]
@@ -38,9 +41,13 @@ pub(crate) fn answer(arguments: &ListArguments) -> Result<Answer, Problem> {
     let family = arguments.family.as_deref();
     let is_search = !arguments.words.is_empty();
     let found = if is_search {
-        index::search(&arguments.words, family)?
+        index::search(&arguments.words, family)
     } else {
-        index::matching(&[], family)?
+        index::matching(&[], family)
+    };
+    let found = match found {
+        Ok(found) => found,
+        Err(problem) => return refusal(with_hint(problem, arguments)),
     };
     let out = match arguments.format {
         Format::Text if is_overview(arguments) => overview(&found),
@@ -58,6 +65,52 @@ pub(crate) fn answer(arguments: &ListArguments) -> Result<Answer, Problem> {
         }
     };
     Ok(Answer { out, ..Answer::default() })
+}
+
+/// A Chinese search gets a hint even if no word is spelled like it.
+fn with_hint(problem: Problem, arguments: &ListArguments) -> Problem {
+    let text = arguments.words.join(" ");
+    let is_for_chinese = is_chinese(&text) || current().is_some();
+    if problem.hint.is_some() || !is_for_chinese {
+        return problem;
+    }
+    let terms = if arguments.family.is_none() { similar_terms(&text) } else { None };
+    problem.hint(terms.unwrap_or_else(|| "`partitura list` lists the chapters".to_owned()))
+}
+
+/// A hint with the terms that have the most Chinese characters in common with a text.
+pub(super) fn similar_terms(text: &str) -> Option<String> {
+    const TERMS_MAX: usize = 3;
+    let mut letters: BTreeSet<char> = text.chars().collect();
+    letters.retain(|letter| is_chinese(&letter.to_string()));
+    let shared = |name: &str| letters.iter().filter(|letter| name.contains(**letter)).count();
+    let mut names: Vec<&str> = Vec::new();
+    for term in glossary::all().filter(|term| !term.lessons.is_empty()) {
+        let own = term.chinese.iter().map(String::as_str);
+        names.extend(own.min_by_key(|name| Reverse(shared(name))));
+    }
+    names.retain(|name| shared(name) > 0);
+    if names.is_empty() {
+        return None;
+    }
+    names.sort_by_key(|name| (Reverse(shared(name)), name.len()));
+    names.truncate(TERMS_MAX);
+    Some(format!("terms with some of these characters: {}", quoted(&names)))
+}
+
+/// The answer to a search that has failed, in the language of the output.
+pub(super) fn refusal(problem: Problem) -> Result<Answer, Problem> {
+    if current().is_none() {
+        return Err(problem);
+    }
+    let what = label(&problem.what);
+    let mut notes = label(&format!("error: {what}\n"));
+    if let Some(english) = &problem.hint {
+        // The Chinese text of a question has its own mark.
+        let hint = chinese(english.trim_end_matches('?')).unwrap_or_else(|| english.clone());
+        notes.push_str(&label(&format!("hint: {hint}\n")));
+    }
+    Ok(Answer { notes, code: BAD_INPUT, ..Answer::default() })
 }
 
 fn note_on_hidden(test_cases: usize) -> String {

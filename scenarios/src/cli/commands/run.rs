@@ -12,6 +12,7 @@ use sim_engine::Stopped;
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET};
 use crate::cli::args::{Detail, Format as Printed, Preset, RunArguments};
+use crate::cli::column::Column;
 use crate::cli::commands::contrast::contrast;
 use crate::cli::commands::run_files::locate_engine;
 use crate::cli::commands::runs::Runs;
@@ -63,6 +64,7 @@ pub(super) fn answer_for(
     let out = exported.unwrap_or_else(|| runs.print(&stories, &measured));
     let notes = drawn(&runs.systems) + &notes(&runs.reports, arguments) + too_long;
     let mut notes = notes + &advice(scenario, &runs.reports, arguments, has_texts);
+    notes.extend(runs.columns.iter().map(Column::note));
     for (system, report) in runs.systems.iter().zip(&runs.reports) {
         notes += &on_long_run(system, report);
         // Random settings draw their own faults and limits.
@@ -80,9 +82,15 @@ pub(super) fn check_exports(
     arguments: &RunArguments,
 ) -> Result<bool, Problem> {
     let pictures = exports.iter().filter(|(kind, _)| matches!(kind, Kind::Picture(_))).count();
-    if systems.len() > 1 && pictures < exports.len() {
+    // Several systems have pictures in common, but no column.
+    let common = if arguments.column.is_some() { 0 } else { pictures };
+    if systems.len() > 1 && common < exports.len() {
         return Err(Problem::new("`--export` writes one system, and this scenario has several")
             .hint(Some(format!("choose one with `--system {}`", systems[0].prepared.system))));
+    }
+    if arguments.column.is_some() && arguments.no_files && pictures == 0 {
+        let what = "with `--no-files`, `--column` needs `--export png=FILE` or `--export pdf=FILE`";
+        return Err(Problem::new(what));
     }
     if arguments.picture.is_some() && pictures == 0 {
         return Err(Problem::new("`--picture` needs `--export png=FILE` or `--export pdf=FILE`"));
@@ -302,7 +310,7 @@ fn command_of(scenario: &Scenario, seed: u64, arguments: &RunArguments) -> Strin
 }
 
 /// Runs one seed and records it. `command` repeats the run.
-pub(super) fn report_of(prepared: &Prepared, seed: u64, command: String) -> Report {
+pub(in crate::cli) fn report_of(prepared: &Prepared, seed: u64, command: String) -> Report {
     report_with(recorded, prepared, seed, command)
 }
 

@@ -12,6 +12,7 @@ use super::run_files::{name_files, name_logs, other_files, write_files};
 use crate::cli::answer::io_problem;
 use crate::cli::args::{Format as Printed, RunArguments};
 use crate::cli::chart_figure::Charted;
+use crate::cli::column::Column;
 use crate::cli::exports::{Kind, choose_picture, draft_pictures, light_figure};
 use crate::cli::files::{Drafts, Files};
 use crate::cli::program::localize;
@@ -32,6 +33,8 @@ pub(super) struct Runs<'a> {
     /// The charts of the scenario, and those that are its figure.
     declared: Vec<Declared>,
     pub(super) charted: Option<Charted>,
+    /// With `--column`, one for each report.
+    pub(super) columns: Vec<Column>,
 }
 
 impl<'a> Runs<'a> {
@@ -51,9 +54,16 @@ impl<'a> Runs<'a> {
         if !has_texts {
             reports.iter_mut().for_each(premise::withdraw);
         }
+        let mut columns = Vec::new();
+        if let Some(pixels) = arguments.column {
+            columns.extend(reports.iter().map(|report| Column::of(report, pixels)));
+        }
         if let Some(folder) = &folder {
             name_files(&mut reports, folder);
             name_logs(&mut reports, &systems, folder);
+            for (report, column) in reports.iter_mut().zip(&columns) {
+                report.files.extend(column.paths(folder));
+            }
         }
         let is_changed =
             !arguments.sets.is_empty() || arguments.randomize || arguments.mutant.is_some();
@@ -71,6 +81,7 @@ impl<'a> Runs<'a> {
             is_lesson,
             declared,
             charted,
+            columns,
         })
     }
 
@@ -93,8 +104,10 @@ impl<'a> Runs<'a> {
         }
         let Self { scenario, systems, reports, declared, .. } = self;
         let charted = self.charted.as_ref();
-        let others = other_files(scenario, systems, reports, measured, declared, charted);
-        if self.has_pictures {
+        let mut others = other_files(scenario, systems, reports, measured, declared, charted);
+        if let [column] = &self.columns[..] {
+            draft_pictures(exports, &column.svg, drafts)?;
+        } else if self.has_pictures {
             let has_own_figure = reports.len() == 1 || charted.is_some();
             let wanted = self.arguments.picture.as_deref();
             let svg = match choose_picture(wanted, &others, has_own_figure)? {
@@ -102,6 +115,9 @@ impl<'a> Runs<'a> {
                 None => light_figure(reports, charted)?,
             };
             draft_pictures(exports, &svg, drafts)?;
+        }
+        for column in &self.columns {
+            column.add_files(&mut others)?;
         }
         Ok(others)
     }

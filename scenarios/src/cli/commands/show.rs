@@ -8,37 +8,43 @@ use partitura::document::Problem;
 use partitura::file::words::{action, lasting, when};
 use partitura::file::{EXTERNAL, Holds, ScenarioFile, StepFile, SystemFile, VariantFile};
 use partitura::run::prepare;
-use reports::lang::{padded, template, translate};
+use reports::lang::{current, padded, template, translate};
 use serde_json::Value;
 
 use crate::cli::answer::Answer;
 use crate::cli::args::ShowArguments;
 use crate::cli::output::wrapped;
 use crate::cli::{input, output};
+use crate::lang::Translations;
 use crate::program_line::program_line;
 use crate::scenario::Scenario;
+
+/// The translation file for settings and steps. Its short templates would also fit titles.
+const COMMAND: &str = "show";
 
 pub(crate) fn answer(arguments: &ShowArguments) -> Result<Answer, Problem> {
     let of_failure = || input::failure(&arguments.name)?.scenario().map(Scenario::from);
     let scenario =
         input::scenario(&arguments.name).or_else(|problem| of_failure().map_err(|_| problem))?;
-    let _language = arguments.language.load()?.enter(Some(&scenario));
+    let translations = arguments.language.load()?;
+    let _language = translations.enter(Some(&scenario));
     let mut out = match (arguments.source, &scenario.variant) {
         (true, None) => scenario.source().to_owned(),
         // A variant has no file: print that of the scenario with the changes applied.
         (true, Some(_)) => output::pretty(scenario.value()),
-        (false, _) => in_words(&scenario),
+        (false, _) => in_words(&scenario, &translations),
     };
     if let Some(seed) = arguments.seed {
+        let _steps = translations.enter_command(COMMAND, Some(&scenario));
         out.push_str(&drawn_faults(&scenario, seed)?);
     }
     Ok(Answer { out, ..Answer::default() })
 }
 
-fn in_words(scenario: &Scenario) -> String {
+fn in_words(scenario: &Scenario, translations: &Translations) -> String {
     let [title, lesson] = [scenario.title(), scenario.lesson()].map(translate);
     let mut out = format!("{title}\n\n{}\n\n", wrapped(&lesson, 0));
-    for (head, words) in settings(scenario) {
+    for (head, words) in settings(scenario, translations) {
         let _infallible = writeln!(out, "  {}{}", padded(head, 10), wrapped(&words, 12));
     }
     for line in programs(scenario) {
@@ -48,8 +54,9 @@ fn in_words(scenario: &Scenario) -> String {
     if !file.steps.is_empty() {
         out.extend(["\n", &translate("Steps"), "\n"]);
     }
-    for (index, step) in file.steps.iter().enumerate() {
-        let _infallible = writeln!(out, "  {index:>2}  {}", one_line(step));
+    let lines = step_lines(scenario, translations);
+    for (index, (step, line)) in file.steps.iter().zip(&lines).enumerate() {
+        let _infallible = writeln!(out, "  {index:>2}  {line}");
         if let Some(say) = &step.say {
             let _infallible = writeln!(out, "      \"{}\"", wrapped(&template(say), 7));
         }
@@ -76,9 +83,29 @@ fn programs(scenario: &Scenario) -> BTreeSet<String> {
     systems.filter(|system| system.protocol == EXTERNAL).map(line).collect()
 }
 
+/// A line for each step.
+fn step_lines(scenario: &Scenario, translations: &Translations) -> Vec<String> {
+    let _language = translations.enter_command(COMMAND, Some(scenario));
+    scenario.file.steps.iter().map(one_line).collect()
+}
+
 /// `at 60 ms: crash n1, for 200 ms`.
 fn one_line(step: &StepFile) -> String {
-    format!("{}: {}{}", when(step), action(&step.action), lasting(step))
+    let moment = translated(&when(step));
+    let deed = translated(&action(&step.action));
+    let length = translated(&lasting(step));
+    let colon = if current().is_some() { "：" } else { ": " };
+    format!("{moment}{colon}{deed}{length}")
+}
+
+fn translated(text: &str) -> String {
+    translate(text).into_owned()
+}
+
+/// Translates the clauses one by one, and joins them.
+fn clauses(english: &[String]) -> String {
+    let parts: Vec<String> = english.iter().map(String::as_str).map(translated).collect();
+    parts.join(if current().is_some() { "；" } else { "; " })
 }
 
 /// The random faults of a seed. Systems with the same faults share one list.
@@ -96,14 +123,18 @@ fn drawn_faults(scenario: &Scenario, seed: u64) -> Result<String, Problem> {
     let several = lists.len() > 1;
     let part = |(systems, lines): &(Vec<&str>, String)| {
         let of = if several { format!(" of {}", systems.join(", ")) } else { String::new() };
-        let none = if lines.is_empty() { "      none\n" } else { "" };
-        format!("\nRandom faults of seed {seed}{of}\n{lines}{none}")
+        let head = translated(&format!("Random faults of seed {seed}{of}"));
+        if lines.is_empty() {
+            return format!("\n{head}\n      {}\n", translate("none"));
+        }
+        format!("\n{head}\n{lines}")
     };
     Ok(lists.iter().map(part).collect())
 }
 
 /// The settings of a scenario: a heading and a text each.
-fn settings(scenario: &Scenario) -> Vec<(&'static str, String)> {
+fn settings(scenario: &Scenario, translations: &Translations) -> Vec<(&'static str, String)> {
+    let _language = translations.enter_command(COMMAND, Some(scenario));
     let file = &scenario.file;
     let system = |system: &SystemFile| {
         if system.name == system.protocol {
@@ -115,20 +146,22 @@ fn settings(scenario: &Scenario) -> Vec<(&'static str, String)> {
         ("name", scenario.label()),
         ("systems", comma(file.systems.iter().map(system))),
         ("nodes", node_list(file)),
-        ("network", network(file)),
-        ("duration", format!("{}, seed {}", file.duration, file.seed)),
+        ("network", translated(&network(file))),
+        ("duration", translated(&format!("{}, seed {}", file.duration, file.seed))),
     ];
     for load in &file.workload {
         let until = load.until.unwrap_or(file.duration);
         let mix = comma(load.mix.iter().map(|(kind, weight)| format!("{kind} {weight}")));
         let who = load.clients.0.join(", ");
         let every = load.every.words();
-        lines.push(("workload", format!("{who}: {mix}; {} to {until}, every {every}", load.from)));
+        let words = format!("{who}: {mix}; {} to {until}, every {every}", load.from);
+        lines.push(("workload", translated(&words)));
     }
     if let Some(chaos) = &file.chaos {
         let kinds = chaos.kinds.join(", ");
         let times = chaos.times(file.duration);
-        lines.push(("faults", format!("random: {kinds}; {} to {}", times.from, times.until)));
+        let words = format!("random: {kinds}; {} to {}", times.from, times.until);
+        lines.push(("faults", translated(&words)));
     }
     lines.push(("expects", expects(scenario)));
     lines
@@ -153,7 +186,7 @@ fn expects(scenario: &Scenario) -> String {
             words.push(format!("{head} {}", names.join(", ")));
         }
     }
-    words.join("; ")
+    clauses(&words)
 }
 
 fn comma(words: impl Iterator<Item = String>) -> String {
@@ -193,7 +226,8 @@ fn groups(file: &ScenarioFile, system: usize) -> String {
         [first, .., last] if names.len() > 4 => format!("{first} to {last} ({kind})"),
         _ => format!("{} ({kind})", names.join(", ")),
     };
-    groups.into_iter().map(group).collect::<Vec<_>>().join("; ")
+    let words: Vec<String> = groups.into_iter().map(group).collect();
+    clauses(&words)
 }
 
 fn network(file: &ScenarioFile) -> String {
@@ -208,6 +242,8 @@ fn network(file: &ScenarioFile) -> String {
 
 #[cfg(test)]
 mod tests {
+    use partitura::file::Lang;
+
     use super::*;
 
     #[test]
@@ -233,7 +269,8 @@ mod tests {
                 .unwrap()
                 .with_sets(&[format!("steps=[{step}]")])
                 .unwrap();
-            assert!(in_words(&scenario).contains(words), "{}", in_words(&scenario));
+            let text = in_words(&scenario, &Translations::load(Lang::En, &[]).unwrap());
+            assert!(text.contains(words), "{text}");
         }
     }
 }

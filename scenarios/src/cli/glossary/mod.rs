@@ -2,7 +2,7 @@
 
 mod phrase;
 
-pub(super) use phrase::{Phrase, is_chinese, plain};
+pub(super) use phrase::{Phrase, VARIANTS, is_chinese, plain};
 
 use std::sync::LazyLock;
 
@@ -30,6 +30,19 @@ const TOPICS: &[&str] = topics![
     "kafka",
     "levels",
     "errors",
+];
+
+/// Words that name a protocol, each with the name of that protocol.
+pub(super) const PROTOCOL_ALIASES: &[(&str, &str)] = &[
+    ("2pc", "two-phase-commit"),
+    ("two phase commit", "two-phase-commit"),
+    ("3pc", "three-phase-commit"),
+    ("three phase commit", "three-phase-commit"),
+    ("etcd", "raft"),
+    ("zookeeper", "zab"),
+    ("sentinel", "redis-sentinel"),
+    ("lock", "distributed-lock"),
+    ("locks", "distributed-lock"),
 ];
 
 static TERMS: LazyLock<Vec<Term>> = LazyLock::new(|| {
@@ -97,11 +110,6 @@ impl Term {
     pub(super) fn all_names(&self) -> impl Iterator<Item = &str> {
         self.names.iter().chain(&self.chinese).map(String::as_str)
     }
-
-    /// All words that lead to its lessons.
-    pub(super) fn words(&self) -> impl Iterator<Item = &str> {
-        self.all_names().chain(self.keywords.iter().map(String::as_str))
-    }
 }
 
 pub(super) fn all() -> impl Iterator<Item = &'static Term> {
@@ -146,15 +154,8 @@ pub(super) fn within(text: &str) -> Option<&'static Term> {
 
 /// All names of the term with this name, in the form of protocol names, too.
 pub(super) fn aliases(name: &str) -> Vec<&'static str> {
-    let protocol = match plain(name).as_str() {
-        "2pc" | "two phase commit" => Some("two-phase-commit"),
-        "3pc" | "three phase commit" => Some("three-phase-commit"),
-        "etcd" => Some("raft"),
-        "zookeeper" => Some("zab"),
-        "sentinel" => Some("redis-sentinel"),
-        "lock" | "locks" => Some("distributed-lock"),
-        _ => None,
-    };
+    let word = plain(name);
+    let protocol = PROTOCOL_ALIASES.iter().find(|(alias, _)| *alias == word).map(|(_, name)| *name);
     named(name).into_iter().flat_map(Term::all_names).chain(protocol).collect()
 }
 

@@ -4,23 +4,24 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 /// The word that stands for each variant. It is empty for words that select nothing, like `the`.
-static VARIANTS: LazyLock<BTreeMap<&'static str, &'static str>> = LazyLock::new(|| {
-    let file: BTreeMap<&'static str, Vec<&'static str>> =
-        serde_json::from_str(include_str!("../../../glossary/variants.json"))
-            .expect("a test reads the glossary");
-    let mut words = BTreeMap::new();
-    for (word, variants) in file {
-        words.extend(variants.into_iter().map(|variant| (variant, word)));
-    }
-    words
-});
+pub(in crate::cli) static VARIANTS: LazyLock<BTreeMap<&'static str, &'static str>> =
+    LazyLock::new(|| {
+        let file: BTreeMap<&'static str, Vec<&'static str>> =
+            serde_json::from_str(include_str!("../../../glossary/variants.json"))
+                .expect("a test reads the glossary");
+        let mut words = BTreeMap::new();
+        for (word, variants) in file {
+            words.extend(variants.into_iter().map(|variant| (variant, word)));
+        }
+        words
+    });
 
 /// The most characters of a Chinese variant.
 const VARIANT_MAX: usize = 4;
 
 /// The words of a text, each between spaces. A Chinese character counts as a word, unless it is
 /// part of a variant: `一致性哈希`, `一致性 Hash` and `consistent-hashing` are the same phrase.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub(in crate::cli) struct Phrase(String);
 
 impl Phrase {

@@ -1,9 +1,10 @@
-//! What a recording of everything keeps besides its events: fields of messages, and timers.
+//! What a recording of everything keeps besides its events: fields of messages, timers, and the
+//! variables of nodes.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug, Write};
 
-use super::{Span, TimerSlot};
+use super::{Row, Span, TimerSlot};
 use crate::id::{EventId, NodeId};
 use crate::time::Instant;
 
@@ -37,6 +38,18 @@ pub struct TimerSetting {
     pub ended: Option<EventId>,
 }
 
+/// The [variables](super::Node::variables) of a node after a step that has changed them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Variables {
+    /// The node.
+    pub node: NodeId,
+    /// The event that began the step.
+    pub step: EventId,
+    /// All its variables.
+    pub rows: Vec<Row>,
+}
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Internals {
     fields: BTreeMap<EventId, String>,
@@ -44,6 +57,9 @@ pub(crate) struct Internals {
     timers: Vec<TimerSetting>,
     /// For each node, the timers that have not ended.
     running: Vec<Vec<Running>>,
+    variables: Vec<Variables>,
+    /// For each node, the position of its latest variables.
+    latest: BTreeMap<NodeId, usize>,
 }
 
 #[derive(Clone, Debug)]
@@ -60,6 +76,19 @@ impl Internals {
 
     pub(crate) fn timers(&self) -> &[TimerSetting] {
         &self.timers
+    }
+
+    pub(crate) fn variables(&self) -> &[Variables] {
+        &self.variables
+    }
+
+    /// Keeps the variables of a node if they differ from its previous ones.
+    pub(crate) fn set_variables(&mut self, node: NodeId, step: EventId, rows: Vec<Row>) {
+        let previous = self.latest.get(&node).map(|index| self.variables[*index].rows.as_slice());
+        if previous.unwrap_or_default() != rows {
+            self.latest.insert(node, self.variables.len());
+            self.variables.push(Variables { node, step, rows });
+        }
     }
 
     pub(crate) fn add_message(&mut self, id: EventId, message: &dyn Debug, is_routine: bool) {

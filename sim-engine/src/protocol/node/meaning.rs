@@ -376,6 +376,9 @@ pub enum Meaning {
     /// First event: the result of a lesson in one sentence, with the values of this run.
     #[doc(hidden)]
     Concludes(String),
+    /// Decisive event: the player stops before it, and asks the student.
+    #[doc(hidden)]
+    Asks(Box<Question>),
     /// First event: the figure shows the waits of an outage.
     #[doc(hidden)]
     ShowsOutage {
@@ -493,4 +496,18 @@ impl Health {
             Self::Red => "red",
         }
     }
+}
+
+/// A question about an event, with the values of one run.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Question {
+    /// The question.
+    pub ask: String,
+    /// The right answer.
+    pub answer: String,
+    /// The other choices; none if the answer is a number.
+    pub wrong: Vec<String>,
+    /// The explanation that follows the answer.
+    pub because: Option<String>,
 }

@@ -35,11 +35,11 @@ pub use history::{Ended, History, InitialWrite, OperationCounts, OperationRecord
 pub(crate) use interception::Input;
 pub use interception::{HoldUntil, Interception, Interference, Occasion, OccasionKind};
 pub(crate) use internals::Internals;
-pub use internals::TimerSetting;
+pub use internals::{TimerSetting, Variables};
 pub use led_shards::LedShards;
 pub(crate) use led_shards::ShardClaim;
 pub use links::{Dialer, Disconnection, LinkId, LinkView, Port};
-pub use meaning::{Health, Meaning};
+pub use meaning::{Health, Meaning, Question};
 pub use never::Never;
 pub use node_list::{NodeList, NodeSpec};
 pub(crate) use node_list::{Omitted, RunNotes, TimerLimit};
@@ -146,6 +146,12 @@ pub trait Node: Data {
     /// Returns named values for captions of scenario steps: `{old.copies}`. Called only for such a
     /// caption.
     fn details(&self) -> Vec<(&'static str, Detail)> {
+        Vec::new()
+    }
+
+    /// Returns the values that only the player shows, since they change too often for a figure:
+    /// `nextIndex`. Called after each step of a recorded run.
+    fn variables(&self, _nodes: &NodeList<Self::Role>) -> Vec<Row> {
         Vec::new()
     }
 

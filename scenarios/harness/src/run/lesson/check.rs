@@ -2,7 +2,7 @@
 
 use sim_engine::{Instant, Meaning, NodeId};
 
-use super::{CaptionedStep, Entry, Lesson, Measure, Wanted, values};
+use super::{CaptionedStep, Entry, Lesson, Measure, Wanted, questions, values};
 use crate::document::{Complaint, Path, nearest, suggest};
 use crate::file::{OutageFile, SHOWN_MAX, ScenarioFile, ShownFile, StepFile};
 use crate::run::captions::placeholders;
@@ -66,6 +66,7 @@ pub(crate) fn check(
         check_result(result, figure.shows.len(), &lesson.entries, names, &root.key("result"))?;
         lesson.result = Some(result.clone());
     }
+    lesson.questions = questions::check(figure, &lesson.entries, names, &root.key("questions"))?;
     let options = [&figure.omits, &figure.lanes, &figure.columns, &figure.tags];
     let has_options = options.iter().any(|option| !option.is_empty());
     if figure.shows.is_empty() && has_options {
@@ -103,7 +104,7 @@ pub(crate) fn check(
 }
 
 /// `shows` is the number of entries for all systems, `entries` are those of this one.
-fn check_result(
+pub(super) fn check_result(
     result: &str,
     shows: usize,
     entries: &[Entry],

@@ -20,6 +20,12 @@ pub(super) struct Found<'e> {
 }
 
 impl Found<'_> {
+    /// The index of the last event of the entry at this position of the file.
+    pub(super) fn last_event(&self, position: usize) -> Option<usize> {
+        let (_, last) = self.last_events.iter().find(|(entry, _)| entry.index == position)?;
+        Some(*last)
+    }
+
     /// The result with the values of this run; `None` if a placeholder has none.
     pub(super) fn result(&self, template: &str, trace: &Trace) -> Option<String> {
         values::fill(template, |name| {

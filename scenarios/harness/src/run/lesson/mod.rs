@@ -4,12 +4,14 @@
 
 mod check;
 mod find;
+mod questions;
 mod values;
 
 use std::collections::BTreeMap;
 
 use sim_engine::{Instant, Meaning, NodeId, Trace};
 
+use crate::file::QuestionFile;
 pub(crate) use check::check;
 
 /// What the figure of one system shows.
@@ -18,6 +20,8 @@ pub(crate) struct Lesson {
     entries: Vec<Entry>,
     /// The template of its last sentence.
     result: Option<String>,
+    /// Each with its position in the file.
+    questions: Vec<(usize, QuestionFile)>,
     /// What it omits, and the columns of its tables.
     options: Vec<Meaning>,
     /// Selects the figure of an outage, which is no lesson.
@@ -86,7 +90,10 @@ impl Lesson {
         }
         let result = self.result.as_ref().and_then(|template| found.result(template, trace));
         let options = self.options.iter().cloned().chain(result.map(Meaning::Concludes));
-        for (index, meaning) in found.marked.into_iter().chain(options.map(|option| (0, option))) {
+        let asked = self.questions.iter().filter_map(|(_, it)| questions::ask(it, &found, trace));
+        let asked: Vec<(usize, Meaning)> = asked.collect();
+        let marked = found.marked.into_iter().chain(asked);
+        for (index, meaning) in marked.chain(options.map(|option| (0, option))) {
             let mut meanings = trace.meanings(&trace.events[index]).to_vec();
             meanings.push(meaning);
             trace.declare(index, meanings);
@@ -99,6 +106,18 @@ impl Lesson {
         let mut meanings = trace.meanings(first).to_vec();
         meanings.push(outage.clone());
         trace.declare(0, meanings);
+    }
+
+    /// The positions of the questions for which a trace with all entries has no answer.
+    pub(super) fn unanswered(&self, trace: &Trace) -> Vec<usize> {
+        let Ok(found) = find::all(&self.entries, trace) else { return Vec::new() };
+        let mut positions = Vec::new();
+        for (position, question) in &self.questions {
+            if questions::ask(question, &found, trace).is_none() {
+                positions.push(*position);
+            }
+        }
+        positions
     }
 
     /// The position of the first entry that a trace lacks.

@@ -1,4 +1,10 @@
 //! Orders scenarios by how well they fit the words of a search.
+//!
+//! `reports/web/search.js` does the same in a browser. Change both: a test compares them.
+
+mod export;
+
+pub(super) use export::index;
 
 use std::cmp::Reverse;
 use std::ops::Range;

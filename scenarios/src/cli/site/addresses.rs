@@ -1,0 +1,209 @@
+//! Where the links, the pictures and the names of lessons in a text lead to on the site.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write;
+use std::path::{Path, PathBuf};
+
+use partitura::document::Problem;
+use reports::player::{Chapter, Lesson, player_path};
+
+use super::Built;
+use super::outline::{Outline, Page, course_file, is_page, page_name};
+use crate::cli::folder;
+
+/// The kinds of pictures that browsers show.
+const PICTURES: [&str; 6] = ["svg", "png", "jpg", "jpeg", "gif", "webp"];
+const PICTURE_BYTES_MAX: u64 = 20_000_000;
+/// The one figure of the course whose file is not named after its lesson.
+const SMALL_COMPARISON: (&str, &str) = ("comparison-small", "one-partition-six-systems");
+
+/// What a link or a picture becomes.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Target {
+    Address(String),
+    /// A page of the manual, by its path in the repository. The site does not have it.
+    Manual(String),
+    /// Only its text remains.
+    None,
+}
+
+/// The pages, players and pictures of a site.
+#[derive(Debug, Default)]
+pub(super) struct Addresses {
+    pages: BTreeSet<String>,
+    /// By the name of a lesson.
+    lessons: BTreeMap<String, LessonAddresses>,
+    /// The files that the texts use, by their paths on the site.
+    copies: BTreeMap<String, Vec<u8>>,
+    /// The paths on the site of the pictures of a user.
+    copied: BTreeMap<PathBuf, String>,
+    notes: String,
+}
+
+#[derive(Debug)]
+struct LessonAddresses {
+    /// Its player, or with several systems its card, which links all players.
+    page: String,
+    picture: String,
+}
+
+impl Addresses {
+    pub(super) fn new(outline: &Outline, chapters: &[Chapter]) -> Self {
+        let mut addresses = Self::default();
+        addresses.pages.insert("index".to_owned());
+        addresses.pages.extend(outline.parts.iter().map(|part| part.name.clone()));
+        for chapter in chapters {
+            for Lesson { exhibit, .. } in &chapter.lessons {
+                let name = &exhibit.name;
+                let page = match &exhibit.systems[..] {
+                    [system] => player_path(name, system),
+                    _ => format!("{}#{name}", chapter.file()),
+                };
+                let picture = format!("{name}/{}", exhibit.picture);
+                addresses.lessons.insert(name.clone(), LessonAddresses { page, picture });
+            }
+        }
+        addresses
+    }
+
+    pub(super) fn of_lesson(&self, name: &str) -> Option<&str> {
+        self.lessons.get(name).map(|lesson| lesson.page.as_str())
+    }
+
+    pub(super) fn of_link(&mut self, page: &Page, address: &str) -> Target {
+        if address.starts_with('#') || is_on_web(address) {
+            return Target::Address(address.to_owned());
+        }
+        let (file, fragment) = address.split_at(address.find('#').unwrap_or(address.len()));
+        if page.is_of_course {
+            return self.in_course(&resolved(&page.path, file), fragment);
+        }
+        let name = page_name(&decoded(file));
+        if is_page(file) && self.pages.contains(&name) {
+            return Target::Address(format!("{name}.html{fragment}"));
+        }
+        let _infallible = writeln!(
+            self.notes,
+            "{}: note: the link to `{address}` is left out: it is no page of the site or the web",
+            page.path
+        );
+        Target::None
+    }
+
+    /// `path` begins at the root of the repository.
+    fn in_course(&mut self, path: &str, fragment: &str) -> Target {
+        let Some(file) = path.strip_prefix("docs/course/") else {
+            return Target::Manual(path.to_owned());
+        };
+        if !is_page(file) {
+            let Some(content) = course_file(file) else { return Target::None };
+            self.copies.insert(file.to_owned(), content.into());
+            return Target::Address(file.to_owned());
+        }
+        let name = page_name(file);
+        if name == "readme" {
+            Target::Address("index.html".to_owned())
+        } else if self.pages.contains(&name) {
+            Target::Address(format!("{name}.html{fragment}"))
+        } else {
+            Target::None
+        }
+    }
+
+    pub(super) fn of_picture(&mut self, page: &Page, address: &str) -> Result<Target, Problem> {
+        if is_on_web(address) {
+            return Ok(Target::Address(address.to_owned()));
+        }
+        let stem = folder::stem(address);
+        // The course shows figures by their files, and a user's page by the names of lessons.
+        let name = match page.is_of_course {
+            true if stem == SMALL_COMPARISON.0 => SMALL_COMPARISON.1,
+            true => stem.as_str(),
+            false => address,
+        };
+        if let Some(lesson) = self.lessons.get(name) {
+            return Ok(Target::Address(lesson.picture.clone()));
+        }
+        if page.is_of_course {
+            return Ok(Target::None);
+        }
+        self.copy(&Path::new(&page.path).with_file_name("").join(decoded(address)))
+            .map(Target::Address)
+    }
+
+    /// Copies a user's picture into the site, and returns its address.
+    fn copy(&mut self, file: &Path) -> Result<String, Problem> {
+        if let Some(address) = self.copied.get(file) {
+            return Ok(address.clone());
+        }
+        let refused = |why: &str| {
+            let hint = "a picture is the name of a selected lesson, or a path from the page to a \
+                        file in SVG, PNG, JPEG, GIF or WebP";
+            Problem::new(format!("cannot show `{}`: {why}", file.display())).hint(hint.to_owned())
+        };
+        let extension = file.extension().unwrap_or_default();
+        let Some(kind) = PICTURES.iter().find(|kind| extension.eq_ignore_ascii_case(kind)) else {
+            return Err(refused("it is no picture"));
+        };
+        let about = std::fs::metadata(file).map_err(|error| refused(&error.to_string()))?;
+        if !about.is_file() || about.len() > PICTURE_BYTES_MAX {
+            return Err(refused(&format!(
+                "it must be a file of at most {PICTURE_BYTES_MAX} bytes"
+            )));
+        }
+        let content = std::fs::read(file).map_err(|error| refused(&error.to_string()))?;
+        let address = format!("picture-{}.{kind}", self.copied.len() + 1);
+        self.copies.insert(address.clone(), content);
+        self.copied.insert(file.to_owned(), address.clone());
+        Ok(address)
+    }
+
+    /// Adds the files that the texts use, and the notes on their links.
+    pub(super) fn finish(self, built: &mut Built) {
+        for (path, content) in self.copies {
+            built.files.add(path, content);
+        }
+        built.notes.push_str(&self.notes);
+    }
+}
+
+/// Other schemes, such as `javascript:`, could run code.
+fn is_on_web(address: &str) -> bool {
+    let address = address.to_ascii_lowercase();
+    ["https://", "http://", "mailto:"].iter().any(|scheme| address.starts_with(scheme))
+}
+
+/// The path of a file from its address, in which editors write a space as `%20`.
+fn decoded(address: &str) -> String {
+    let mut bytes = Vec::new();
+    let mut rest = address.as_bytes();
+    while let [first, others @ ..] = rest {
+        let digits = others.get(..2).and_then(|digits| std::str::from_utf8(digits).ok());
+        match digits.and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
+            Some(byte) if *first == b'%' => {
+                bytes.push(byte);
+                rest = &others[2..];
+            }
+            Some(_) | None => {
+                bytes.push(*first);
+                rest = others;
+            }
+        }
+    }
+    String::from_utf8_lossy(&bytes).into_owned()
+}
+
+/// The path from the root of the repository to a file that a page of the course links.
+fn resolved(page: &str, file: &str) -> String {
+    let mut parts = vec!["docs", "course"];
+    parts.extend(page.split('/'));
+    parts.pop();
+    for part in file.split('/') {
+        if part == ".." {
+            parts.pop();
+        } else {
+            parts.push(part);
+        }
+    }
+    parts.join("/")
+}

@@ -1,0 +1,317 @@
+//! Converts the text of a page to HTML. HTML in the text stays text, except for folded solutions.
+
+use std::collections::BTreeSet;
+
+use partitura::document::{Position, Problem};
+use pulldown_cmark::{Event, HeadingLevel, LinkType, Options, Parser, Tag, TagEnd, html};
+use reports::lang::translate;
+use reports::player::Link;
+
+use super::addresses::{Addresses, Target};
+use super::outline::Page;
+
+/// The headings below which the site lists the questions of the players.
+const EXERCISES: [&str; 2] = ["Exercises", "习题"];
+/// The HTML that a text can use. Each is written exactly so, which excludes attributes.
+const TAGS: [&str; 5] = ["<details>", "</details>", "<summary>", "</summary>", "<br>"];
+
+/// A converted page, without its title.
+#[derive(Debug)]
+pub(super) struct Text {
+    /// The links to its headings of the second level.
+    pub(super) sections: Vec<Link>,
+    /// The HTML up to the heading of the exercises, or else all of it.
+    pub(super) first: String,
+    /// The HTML after that heading.
+    pub(super) exercises: Option<String>,
+}
+
+fn parser(page: &Page) -> Parser<'_> {
+    let options = Options::ENABLE_TABLES
+        | Options::ENABLE_STRIKETHROUGH
+        | Options::ENABLE_YAML_STYLE_METADATA_BLOCKS;
+    Parser::new_ext(&page.text, options)
+}
+
+/// The text of the first heading of the first level.
+pub(super) fn title(page: &Page) -> Option<String> {
+    let is_title = |event: &Event<'_>| {
+        matches!(event, Event::Start(Tag::Heading { level: HeadingLevel::H1, .. }))
+    };
+    let from_title = parser(page).skip_while(|event| !is_title(event));
+    let inside = from_title.take_while(|event| !matches!(event, Event::End(TagEnd::Heading(_))));
+    let title = words_of(&inside.collect::<Vec<_>>());
+    if title.is_empty() { None } else { Some(title) }
+}
+
+pub(super) fn convert(page: &Page, addresses: &mut Addresses) -> Result<Text, Problem> {
+    let mut converter = Converter {
+        page,
+        addresses,
+        events: Vec::new(),
+        endings: Vec::new(),
+        raw: String::new(),
+        heading: None,
+        has_title: false,
+        ids: BTreeSet::new(),
+        sections: Vec::new(),
+        exercises: None,
+        lessons: Vec::new(),
+    };
+    for (event, range) in parser(page).into_offset_iter() {
+        converter.add(event).map_err(|problem| located(problem, page, range.start))?;
+    }
+    let Converter { mut events, sections, exercises, .. } = converter;
+    let exercises = exercises.map(|position| written(events.split_off(position)));
+    Ok(Text { sections, first: written(events), exercises })
+}
+
+struct Converter<'p, 'a> {
+    page: &'p Page,
+    addresses: &'a mut Addresses,
+    events: Vec<Event<'p>>,
+    /// What ends each link and picture that has begun.
+    endings: Vec<Vec<Event<'p>>>,
+    /// The lines of the current block of HTML.
+    raw: String,
+    /// The position at which the current heading begins.
+    heading: Option<usize>,
+    has_title: bool,
+    ids: BTreeSet<String>,
+    sections: Vec<Link>,
+    /// The position after the heading of the exercises.
+    exercises: Option<usize>,
+    /// The lessons that the text has named so far.
+    lessons: Vec<String>,
+}
+
+impl<'p> Converter<'p, '_> {
+    fn add(&mut self, event: Event<'p>) -> Result<(), Problem> {
+        match event {
+            Event::Html(line) => self.raw.push_str(&line),
+            Event::End(TagEnd::HtmlBlock) => {
+                let raw = std::mem::take(&mut self.raw);
+                self.add_html(&raw);
+            }
+            Event::InlineHtml(raw) => self.add_html(&raw),
+            Event::Start(Tag::Link { link_type: LinkType::Email, .. }) => {
+                self.events.push(event);
+                self.endings.push(vec![Event::End(TagEnd::Link)]);
+            }
+            Event::Start(Tag::Link { dest_url, .. }) => {
+                let target = self.addresses.of_link(self.page, &dest_url);
+                self.begin_link(target);
+            }
+            Event::Start(Tag::Image { dest_url, .. }) => {
+                let target = self.addresses.of_picture(self.page, &dest_url)?;
+                self.begin_picture(target);
+            }
+            Event::End(TagEnd::Link | TagEnd::Image) => {
+                self.events.extend(self.endings.pop().unwrap_or_default());
+            }
+            Event::Start(Tag::Heading { .. }) => self.heading = Some(self.events.len()),
+            Event::End(TagEnd::Heading(level)) => self.end_heading(level),
+            Event::Code(name) => self.add_code(name.into_string()),
+            Event::SoftBreak if self.ends_with_chinese() => {}
+            // A table scrolls on a phone, and then needs the focus of the keyboard.
+            Event::Start(Tag::Table(_)) => {
+                self.events
+                    .extend([Event::Html("<div class=\"wide\" tabindex=\"0\">".into()), event]);
+            }
+            Event::End(TagEnd::Table) => {
+                self.events.extend([event, Event::Html("</div>\n".into())])
+            }
+            _ => self.events.push(event),
+        }
+        Ok(())
+    }
+
+    /// Keeps the known tags, drops comments, and shows everything else as text.
+    fn add_html(&mut self, raw: &str) {
+        let mut rest = raw;
+        while let Some(start) = rest.find('<') {
+            self.events.push(Event::Text(rest[..start].to_owned().into()));
+            rest = &rest[start..];
+            if let Some(tag) = TAGS.into_iter().find(|tag| rest.starts_with(tag)) {
+                self.events.push(Event::InlineHtml(tag.into()));
+                rest = &rest[tag.len()..];
+            } else if rest.starts_with("<!--") {
+                rest = rest.split_once("-->").map_or("", |(_comment, after)| after);
+            } else {
+                self.events.push(Event::Text("<".into()));
+                rest = &rest[1..];
+            }
+        }
+        self.events.push(Event::Text(rest.to_owned().into()));
+    }
+
+    fn begin_link(&mut self, target: Target) {
+        let ending = match target {
+            Target::Address(address) => {
+                self.events.push(link_to(address));
+                vec![Event::End(TagEnd::Link)]
+            }
+            Target::Manual(path) => vec![
+                Event::InlineHtml(" <small>(".into()),
+                Event::Code(path.into()),
+                Event::Text(format!(" {})", translate("in the manual of Partitura")).into()),
+                Event::InlineHtml("</small>".into()),
+            ],
+            Target::None => Vec::new(),
+        };
+        self.endings.push(ending);
+    }
+
+    /// A picture links to itself, since a phone shows it too small.
+    fn begin_picture(&mut self, target: Target) {
+        let Target::Address(address) = target else { return self.endings.push(Vec::new()) };
+        let mut ending = vec![Event::End(TagEnd::Image)];
+        if self.endings.is_empty() {
+            self.events.push(link_to(address.clone()));
+            ending.push(Event::End(TagEnd::Link));
+        }
+        let (title, id) = ("".into(), "".into());
+        let picture =
+            Tag::Image { link_type: LinkType::Inline, dest_url: address.into(), title, id };
+        self.events.push(Event::Start(picture));
+        self.endings.push(ending);
+    }
+
+    /// Links the name of a lesson. `@variant` belongs to the latest lesson that has it.
+    fn add_code(&mut self, code: String) {
+        let address = if code.starts_with('@') {
+            let mut names = self.lessons.iter().rev().map(|lesson| format!("{lesson}{code}"));
+            names.find_map(|name| self.addresses.of_lesson(&name))
+        } else {
+            self.addresses.of_lesson(&code)
+        };
+        let is_in_link = !self.endings.is_empty();
+        match address.map(str::to_owned) {
+            Some(address) if !is_in_link => {
+                let lesson = code.split('@').next().unwrap_or_default();
+                self.lessons.push(lesson.to_owned());
+                let code = Event::Code(code.into());
+                self.events.extend([link_to(address), code, Event::End(TagEnd::Link)]);
+            }
+            Some(_) | None => self.events.push(Event::Code(code.into())),
+        }
+    }
+
+    fn end_heading(&mut self, level: HeadingLevel) {
+        let Some(start) = self.heading.take() else { return };
+        let inside = self.events.split_off(start);
+        if level == HeadingLevel::H1 && !self.has_title {
+            self.has_title = true;
+            return;
+        }
+        let level = level.max(HeadingLevel::H2);
+        let title = words_of(&inside);
+        let id = self.new_id(&title);
+        let heading = Tag::Heading {
+            level,
+            id: Some(id.clone().into()),
+            classes: Vec::new(),
+            attrs: Vec::new(),
+        };
+        self.events.push(Event::Start(heading));
+        self.events.extend(inside);
+        self.events.push(Event::End(TagEnd::Heading(level)));
+        if EXERCISES.contains(&title.as_str()) {
+            self.exercises.get_or_insert(self.events.len());
+        }
+        if level == HeadingLevel::H2 {
+            self.sections.push(Link { path: format!("#{id}"), title });
+        }
+    }
+
+    /// The anchor that GitHub gives a heading, so that the same links work in both places.
+    fn new_id(&mut self, title: &str) -> String {
+        let mut plain = title.to_lowercase().replace(' ', "-");
+        plain.retain(|letter| letter.is_alphanumeric() || "-_".contains(letter));
+        let mut id = plain.clone();
+        let mut repeats = 0;
+        while !self.ids.insert(id.clone()) {
+            repeats += 1;
+            id = format!("{plain}-{repeats}");
+        }
+        id
+    }
+
+    /// A browser shows the end of a line as a space, which Chinese does not have.
+    fn ends_with_chinese(&self) -> bool {
+        let Some(Event::Text(text)) = self.events.last() else { return false };
+        text.ends_with(|letter| matches!(letter, '\u{3000}'..='\u{9FFF}' | '\u{FF00}'..='\u{FFEF}'))
+    }
+}
+
+fn link_to<'p>(address: String) -> Event<'p> {
+    let (title, id) = ("".into(), "".into());
+    Event::Start(Tag::Link { link_type: LinkType::Inline, dest_url: address.into(), title, id })
+}
+
+/// The text of some events, without their markup.
+fn words_of(events: &[Event<'_>]) -> String {
+    let mut words = String::new();
+    for event in events {
+        if let Event::Text(text) | Event::Code(text) | Event::InlineHtml(text) = event {
+            words.push_str(text);
+        }
+    }
+    words
+}
+
+fn written(events: Vec<Event<'_>>) -> String {
+    let mut text = String::new();
+    html::push_html(&mut text, events.into_iter());
+    text
+}
+
+fn located(problem: Problem, page: &Page, offset: usize) -> Problem {
+    let before = &page.text[..offset];
+    let line = before.matches('\n').count() + 1;
+    let column = before.chars().rev().take_while(|letter| *letter != '\n').count() + 1;
+    Problem {
+        origin: Some(page.path.clone()),
+        position: Some(Position { line, column }),
+        ..problem
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn converted(text: &str) -> Text {
+        let page = Page {
+            path: "week.md".to_owned(),
+            text: text.to_owned(),
+            is_of_course: false,
+            is_untranslated: false,
+        };
+        convert(&page, &mut Addresses::default()).unwrap()
+    }
+
+    #[test]
+    fn html_stays_text_except_for_a_folded_solution() {
+        let text = "<script>x</script>\n\nA <b onclick=\"x\">b</b> <!-- note -->[c](javascript:x)\n\n\
+                    <details><summary>Why</summary>\n\nSo.\n\n</details>\n";
+        let html = converted(text).first;
+        assert!(html.contains("&lt;script&gt;x") && html.contains("A &lt;b onclick"), "{html}");
+        assert!(!html.contains("note") && !html.contains("javascript"), "{html}");
+        assert!(html.contains("<details><summary>Why</summary>"), "{html}");
+    }
+
+    #[test]
+    fn a_text_is_divided_below_its_exercises() {
+        let text = converted("# Week 1\n\n## A `b`\n\n## Exercises\n\nDo it.\n\n## A b\n");
+        let paths: Vec<&str> = text.sections.iter().map(|link| link.path.as_str()).collect();
+        assert_eq!(paths, ["#a-b", "#exercises", "#a-b-1"]);
+        assert!(text.first.ends_with("Exercises</h2>\n") && !text.first.contains("Week"));
+        assert!(text.exercises.unwrap().starts_with("<p>Do it."));
+    }
+
+    #[test]
+    fn a_line_of_chinese_ends_without_a_space() {
+        assert_eq!(converted("任期，\n投票 a\nb").first, "<p>任期，投票 a\nb</p>\n");
+    }
+}

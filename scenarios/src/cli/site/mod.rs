@@ -1,0 +1,61 @@
+//! The website of `partitura gallery`: the course, or the pages and lessons of a lecturer.
+//!
+//! `outline` decides what it has, `lessons` runs and draws the scenarios, and `markdown` and
+//! `addresses` convert the texts. `reports::player::Site` puts these parts into pages.
+
+mod addresses;
+mod lessons;
+mod markdown;
+mod outline;
+
+pub(super) use outline::Outline;
+
+use std::path::Path;
+
+use partitura::document::Problem;
+use reports::player::{Chapter, Site};
+
+use super::files::Files;
+use super::{engine, ranking};
+use crate::lang::Translations;
+use addresses::Addresses;
+
+/// A site in memory, so that an error leaves no part of it behind.
+#[derive(Debug, Default)]
+pub(super) struct Built {
+    pub(super) files: Files,
+    pub(super) notes: String,
+    /// True if a run is not as its scenario expects. Its figure then shows what has happened.
+    pub(super) has_unmet: bool,
+}
+
+pub(super) fn build(outline: &Outline, translations: &Translations) -> Result<Built, Problem> {
+    let mut built = Built::default();
+    let mut chapters = lessons::draw(outline, translations, &mut built)?;
+    let mut addresses = Addresses::new(outline, &chapters);
+    let mut site = Site { search: Some(ranking::index(&outline.searched)?), ..Site::default() };
+    if let Some(page) = &outline.front {
+        let text = markdown::convert(page, &mut addresses)?;
+        site.title = markdown::title(page);
+        site.introduction = Some(text.first + &text.exercises.unwrap_or_default());
+    }
+    for (chapter, part) in chapters.iter_mut().zip(&outline.parts) {
+        if let Some(page) = &part.page {
+            add_text(chapter, markdown::convert(page, &mut addresses)?);
+            chapter.is_untranslated = page.is_untranslated;
+        }
+    }
+    site.chapters = chapters;
+    addresses.finish(&mut built);
+    engine::add_file(&mut built.files, Path::new(""));
+    for (path, text) in site.files() {
+        built.files.add(path, text);
+    }
+    Ok(built)
+}
+
+fn add_text(chapter: &mut Chapter, text: markdown::Text) {
+    chapter.sections = text.sections;
+    chapter.text = text.first;
+    chapter.exercises = text.exercises;
+}

@@ -1,0 +1,205 @@
+//! What a site has: its pages, and the scenarios below each of them.
+
+use std::fmt::Write;
+use std::path::Path;
+
+use partitura::check::{is_path, read};
+use partitura::document::Problem;
+use reports::lang::{self, translate};
+
+use super::markdown;
+use crate::cli::course::Purpose;
+use crate::cli::index::{self, Indexed};
+use crate::cli::{account, folder, input};
+use crate::scenario::Scenario;
+
+/// The paths in `docs/course/` with their texts. `build.rs` lists them.
+const COURSE: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/course.rs"));
+
+/// A scenario that allows this many events is included only by its name.
+const EVENTS_MAX: u64 = 100_000_000;
+/// The name of the page whose text begins the index.
+const FRONT: &str = "index";
+
+/// The contents of a site.
+#[derive(Debug, Default)]
+pub(in crate::cli) struct Outline {
+    pub(super) front: Option<Page>,
+    pub(super) parts: Vec<Part>,
+    /// The scenarios among which the search ranks. Those that the site lacks count as they do in
+    /// `list`: they make a word more usual.
+    pub(super) searched: Vec<Indexed>,
+    /// What is left out.
+    pub(in crate::cli) notes: String,
+}
+
+/// A chapter of the site.
+#[derive(Debug)]
+pub(super) struct Part {
+    /// The file name of its page, without extension.
+    pub(super) name: String,
+    /// In the language of the site.
+    pub(super) title: String,
+    pub(super) page: Option<Page>,
+    pub(super) scenarios: Vec<Scenario>,
+}
+
+/// A text in Markdown.
+#[derive(Debug)]
+pub(super) struct Page {
+    /// A user's file, or a path in `docs/course/`.
+    pub(super) path: String,
+    pub(super) text: String,
+    pub(super) is_of_course: bool,
+    pub(super) is_untranslated: bool,
+}
+
+/// The text of a file in `docs/course/`.
+pub(super) fn course_file(path: &str) -> Option<&'static str> {
+    COURSE.iter().find(|(own, _)| *own == path).map(|(_, text)| *text)
+}
+
+impl Outline {
+    /// Files, or several names, are a selection in their order. Other words are searched for.
+    pub(in crate::cli) fn of(words: &[String], family: Option<&str>) -> Result<Self, Problem> {
+        account::check_no_folder(words)?;
+        let has_file = words.iter().any(|word| is_page(word) || is_scenario_file(word));
+        let are_names = words.len() > 1 && words.iter().all(|word| Scenario::load(word).is_ok());
+        if !has_file && !are_names {
+            return Self::of_catalog(words, family);
+        }
+        if family.is_some() {
+            let what = "`--family` cannot be combined with a list of lessons and files";
+            return Err(Problem::new(what).hint("name each lesson that you want".to_owned()));
+        }
+        Self::of_selection(words)
+    }
+
+    fn of_catalog(words: &[String], family: Option<&str>) -> Result<Self, Problem> {
+        let mut outline = Self::default();
+        let mut matching = index::matching(words, family)?;
+        outline.searched.clone_from(&matching);
+        matching.retain(|found| !found.is_test_case || words.contains(&found.name));
+        if words.is_empty() {
+            // One run with random faults shows no point.
+            matching.retain(|found| found.purpose != Purpose::Chaos);
+            let note = "note: scenarios with random faults are left out; a name includes one\n";
+            outline.notes.push_str(note);
+        }
+        if matching.is_empty() {
+            let what = "only test cases match, and the gallery draws lessons";
+            let hint = "`partitura list --all` has their names; a name selects any".to_owned();
+            return Err(Problem::new(what).hint(hint));
+        }
+        matching.sort_by_key(|found| found.purpose);
+        for own in matching.chunk_by(|a, b| a.purpose == b.purpose) {
+            let purpose = own[0].purpose;
+            // The text of a chapter is about all its lessons.
+            let page = if words.is_empty() { chapter(purpose.name()) } else { None };
+            let title = translate(purpose.title()).into_owned();
+            let mut part =
+                Part { name: purpose.name().to_owned(), title, page, scenarios: Vec::new() };
+            for Indexed { name, .. } in own {
+                let scenario = Scenario::load(name)?;
+                if scenario.file.events_max < EVENTS_MAX || words.contains(name) {
+                    part.scenarios.push(scenario);
+                } else {
+                    let _infallible =
+                        writeln!(outline.notes, "{name} takes minutes; name it to include it");
+                }
+            }
+            outline.parts.push(part);
+        }
+        Ok(outline)
+    }
+
+    /// Each page begins a chapter, which has the lessons up to the next page.
+    fn of_selection(words: &[String]) -> Result<Self, Problem> {
+        let mut outline = Self::default();
+        for word in words {
+            if is_page(word) {
+                outline.add_page(word)?;
+            } else {
+                outline.add_scenario(word)?;
+            }
+        }
+        Ok(outline)
+    }
+
+    fn add_page(&mut self, file: &str) -> Result<(), Problem> {
+        let text = read(file)?;
+        let page =
+            Page { path: file.to_owned(), text, is_of_course: false, is_untranslated: false };
+        let name = page_name(file);
+        let is_front = name == FRONT;
+        let is_taken = self.parts.iter().any(|part| part.name == name);
+        if is_taken || (is_front && self.front.is_some()) {
+            let what = format!("two pages would be written to `{name}.html`");
+            let problem = Problem::new(what).hint("give each page another file name".to_owned());
+            return Err(Problem { origin: Some(file.to_owned()), ..problem });
+        }
+        if is_front {
+            self.front = Some(page);
+        } else {
+            let title = markdown::title(&page).unwrap_or_else(|| folder::stem(file));
+            self.parts.push(Part { name, title, page: Some(page), scenarios: Vec::new() });
+        }
+        Ok(())
+    }
+
+    fn add_scenario(&mut self, argument: &str) -> Result<(), Problem> {
+        let scenario = input::scenario(argument)?;
+        let name = scenario.label();
+        if self.searched.iter().any(|earlier| earlier.name == name) {
+            let what = format!("two lessons have the name `{name}`");
+            let hint = "list each lesson once, and give each file a `name` of its own".to_owned();
+            let problem = Problem::new(what).hint(hint);
+            return Err(Problem { origin: Some(argument.to_owned()), ..problem });
+        }
+        self.searched.push(index::indexed(&scenario, Purpose::of(&scenario)));
+        match self.parts.last_mut() {
+            Some(part) => part.scenarios.push(scenario),
+            None => self.parts.push(Part {
+                name: "lessons".to_owned(),
+                title: translate("Lessons").into_owned(),
+                page: None,
+                scenarios: vec![scenario],
+            }),
+        }
+        Ok(())
+    }
+}
+
+/// The text of a chapter of the course, in the current language if it has a translation.
+fn chapter(name: &str) -> Option<Page> {
+    let english = format!("{name}.md");
+    let chinese = format!("zh/{english}");
+    let is_chinese_wanted = lang::current().is_some();
+    let is_translated = is_chinese_wanted && course_file(&chinese).is_some();
+    let path = if is_translated { chinese } else { english };
+    let text = course_file(&path)?.to_owned();
+    Some(Page {
+        path,
+        text,
+        is_of_course: true,
+        is_untranslated: is_chinese_wanted && !is_translated,
+    })
+}
+
+pub(super) fn is_page(file: &str) -> bool {
+    let extension = Path::new(file).extension().unwrap_or_default();
+    ["md", "markdown"].iter().any(|known| extension.eq_ignore_ascii_case(known))
+}
+
+/// A word with a slash can also be searched for, as `read/write` can.
+fn is_scenario_file(word: &str) -> bool {
+    let file = word.rsplit_once('@').map_or(word, |(file, _variant)| file);
+    [word, file].iter().any(|path| {
+        is_path(path) && (Path::new(path).extension().is_some() || Path::new(path).exists())
+    })
+}
+
+/// The name of the web page of a Markdown file: an address has it unchanged, on any file system.
+pub(super) fn page_name(file: &str) -> String {
+    folder::stem(file).to_lowercase().replace(|letter: char| !letter.is_alphanumeric(), "-")
+}
