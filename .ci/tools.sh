@@ -37,11 +37,16 @@ from_pypi() {
     "$tools/venv/bin/pip" install --quiet --disable-pip-version-check "$@"
 }
 
+# What the feature `tls` needs, and the servers that its tests audit.
+audited_servers() {
+    from_debian libssl-dev pkg-config openssl redis-server etcd-server etcd-client libzookeeper-java default-jre-headless
+}
+
 # The release build of the tests, with overflow checks. Libraries are not optimized unless Cargo.toml
 # names them: those of the tests would take minutes.
 optimized_tests() {
     CARGO_PROFILE_RELEASE_OVERFLOW_CHECKS=true cargo --config 'profile.release.package."*".opt-level=0' \
-        test --release -p scenarios -p partitura-tokio --test it --test first --test plain "$@"
+        test --release -p scenarios -p partitura-tokio --features scenarios/tls --test it --test first --test plain --test servers "$@"
 }
 
 # A checksum of the files that Git has or would add below these paths.

@@ -13,8 +13,6 @@
     allow(dead_code, unused_imports, reason = "only the command line uses the rest")
 )]
 
-#[cfg(feature = "cli")]
-mod audit;
 pub mod catalog;
 #[cfg(feature = "cli")]
 pub mod cli;

@@ -96,9 +96,7 @@ pub(super) fn panels<'a>(
     }
     let names = runs.iter().map(|run| lanes::names_width(&run.scene)).max().unwrap_or(0);
     let width = runs.first().map_or(0, |run| run.width);
-    // A column has no room for a margin that is the same in all figures.
-    let margin = if runs.iter().all(|run| run.is_bare) { 0 } else { lanes::LEFT };
-    let edges = (margin.max(names + lanes::BESIDE_NAMES), width - 220);
+    let edges = (lanes::LEFT.max(names + lanes::BESIDE_NAMES), width - 220);
     let has_terms =
         runs.iter().all(|run| run.scene.lesson.is_declared() && !run.scene.terms.is_empty());
     let is_to_scale = runs.iter().all(|run| run.scene.lesson.omits("compression"));

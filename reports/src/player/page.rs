@@ -6,15 +6,26 @@ use crate::svg::page_style;
 
 /// A complete document.
 pub fn page(title: &str, style: &str, body: &str) -> String {
-    let title = translated(title);
+    let common = common_style();
+    page_with_style(title, &format!("{common}{style}"), body)
+}
+
+/// The colors and rules that every page has.
+pub(super) fn common_style() -> String {
     let colors = page_style();
-    let common = include_str!("../../web/page.css");
+    let rules = include_str!("../../web/page.css");
+    format!("{colors}{rules}")
+}
+
+/// A page that has only this style, because it loads the common one from a file.
+pub(super) fn page_with_style(title: &str, style: &str, body: &str) -> String {
+    let title = translated(title);
     let language = lang::current().map_or("en", |language| language.tag);
     format!(
         "<!doctype html>\n<html lang=\"{language}\">\n<meta charset=\"utf-8\">\n\
          <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
          <link rel=\"icon\" href=\"data:,\">\n<title>{title}</title>\n\
-         <style>\n{colors}{common}{style}</style>\n<body>\n{body}</html>\n"
+         <style>\n{style}</style>\n<body>\n{body}</html>\n"
     )
 }
 

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use super::page::{escaped, page, translated};
+use super::page::{common_style, escaped, page_with_style, translated};
 use super::{EVENTS_MAX, STYLE, data_elements, packed, run_data, script};
 use crate::figure;
 use crate::preset::Preset;
@@ -15,7 +15,7 @@ const STYLE_FILE: &str = "player.css";
 const HIDE_TITLE: &str = "document.documentElement.dataset.headline = document.title; \
                           if (/[#&]question=/.test(location.hash)) document.title = '…';";
 /// A longer run keeps the events nearest to its story: long runs would be most of a gallery.
-const RUN_BYTES_MAX: usize = 100_000;
+const RUN_BYTES_MAX: usize = 70_000;
 /// A run keeps this many events, whatever their size.
 const EVENTS_MIN: usize = 500;
 /// Higher levels take much longer and gain little.
@@ -23,7 +23,8 @@ const COMPRESSION_LEVEL: u8 = 6;
 
 /// The paths and texts of the files that all players load.
 pub(super) fn files() -> [(String, String); 2] {
-    [(SCRIPT_FILE.to_owned(), script()), (STYLE_FILE.to_owned(), STYLE.to_owned())]
+    let style = common_style() + STYLE;
+    [(SCRIPT_FILE.to_owned(), script()), (STYLE_FILE.to_owned(), style)]
 }
 
 /// A link to a page of a site.
@@ -83,7 +84,7 @@ pub fn course_player(report: &Report, place: &Place) -> String {
          <p id=\"alone\" hidden>{notice}</p>\n{data}\
          <script src=\"../../{SCRIPT_FILE}\" onerror=\"alone.hidden = false\"></script>\n"
     );
-    page(&report.headline(), "", &body)
+    page_with_style(&report.headline(), "", &body)
 }
 
 /// The packed run, with as many events as fit.

@@ -81,7 +81,15 @@ fn with_ends<'t>(
     last: EventId,
 ) -> Vec<&'t TraceEvent> {
     let ends: Vec<&TraceEvent> = events.iter().filter_map(|began| end_of(index, began)).collect();
-    events.extend(ends.into_iter().filter(|end| end.id <= last));
+    // A fault of a node that ends as the node restarts, such as a torn write, needs no second row.
+    let is_implied = |end: &TraceEvent| {
+        let EventKind::FaultEnded { fault: FaultView::Node { node, .. }, .. } = &end.what else {
+            return false;
+        };
+        let mut restarts = ends.iter().filter(|it| matches!(it.what, EventKind::Started { .. }));
+        restarts.any(|restart| restart.node == Some(*node) && restart.at == end.at)
+    };
+    events.extend(ends.iter().filter(|end| end.id <= last && !is_implied(end)));
     events.order_by(|event| event.id);
     events.dedup_by_key(|event| event.id);
     events

@@ -234,6 +234,19 @@ impl Connection<'_> {
         (directive, format!("that process announces {host} in `{directive}`"), cure)
     }
 
+    /// The command that shows a broken connection stands for a directive.
+    fn report(self) -> (&'static str, String, String) {
+        let command = match self.purpose {
+            Purpose::Replicate => "INFO replication",
+            Purpose::Monitor | Purpose::Vote => "SENTINEL",
+            Purpose::Bus | Purpose::Elect => "CLUSTER NODES",
+        };
+        let Self { from, to, .. } = self;
+        let cure =
+            format!("Find out in the log of {} why it cannot use {}", from.address, to.address);
+        (command, format!("`{command}` shows that the connection is down"), cure)
+    }
+
     /// The directive, the reason and the cure.
     fn explanation(self, refusal: Refusal) -> (&'static str, String, String) {
         let to = &self.to.address;
@@ -257,6 +270,7 @@ impl Connection<'_> {
                 format!("Put the address of its host first in `bind` on {}", self.from.address),
             ),
             Refusal::LoopbackAnnounced => self.announcement(),
+            Refusal::Reported => self.report(),
             Refusal::UnresolvedMaster => (
                 "sentinel resolve-hostnames",
                 "since Redis 6.2, it does not start with a name in `sentinel monitor`".to_owned(),

@@ -194,13 +194,9 @@ impl<'d> Case<'d> {
         }
     }
 
-    /// Whether a client can wait for the master of a probe while another one replaces it. In a cut
-    /// of a cluster, the local client does so already.
+    /// Whether a client can wait for the master of a probe while another one replaces it.
     pub(super) fn has_waiting_client(&self, probe: Probe) -> bool {
-        let keeps_connections = matches!(
-            (self.system.kind, self.failure.fault),
-            (Kind::Sentinel, Fault::Cut | Fault::Pause) | (Kind::Cluster, Fault::Pause)
-        );
+        let keeps_connections = self.system.kind.model().keeps_client_waiting(self.failure.fault);
         keeps_connections && self.nodes[probe.leader].fails.first
     }
 

@@ -88,10 +88,8 @@ impl Change {
         if has_applied {
             return Ok(());
         }
-        let tables =
-            systems.iter().filter_map(|system| crate::registry::find(system.kind.protocol()));
-        let options: Vec<&str> =
-            tables.flat_map(|entry| entry.spellings.options).map(|known| known.option).collect();
+        let spellings = systems.iter().flat_map(|system| system.kind.model().spellings().options);
+        let options: Vec<&str> = spellings.map(|known| known.option).collect();
         let similar = suggest(&self.name, options.iter().copied())
             .filter(|_| !options.contains(&self.name.as_str()));
         let hint =
@@ -100,13 +98,14 @@ impl Change {
     }
 
     fn apply_to(&self, system: &mut System) -> Result<bool, String> {
-        if !["host", "role", "replicaof"].contains(&self.name.as_str()) {
+        if !["host", "role", "replicaof", "state"].contains(&self.name.as_str()) {
             return self.set_option(system);
         }
         let address = self.scope.as_deref().and_then(read::valid_address);
         let address = address.ok_or("this needs a process: HOST:PORT/NAME=VALUE")?;
         match (self.name.as_str(), self.value.as_str()) {
             ("host", host) => move_process(system, &address, host),
+            ("state", state) => set_state(system, &address, state),
             ("replicaof", master) => {
                 let master = read::valid_address(master).ok_or("the value must be HOST:PORT")?;
                 let is_master = |process: &Process| matches!(process.role, Role::Master { .. });
@@ -140,6 +139,7 @@ impl Change {
                 scope.is_none_or(|scope| *scope == address.host || *scope == address.to_string());
             if is_in_scope && read::is_of_sentinel(option) == (process.role == Role::Sentinel) {
                 process.settings.insert(option, value.clone());
+                process.gaps.unread.remove(option);
                 has_applied = true;
             }
         }
@@ -173,8 +173,22 @@ fn move_process(system: &mut System, from: &Address, host: &str) -> Result<bool,
         } else if process.master() == Some(from) {
             process.role = Role::Replica { master: to.clone() };
         }
+        if process.access.unreached.remove(from) {
+            process.access.unreached.insert(to.clone());
+        }
     }
     Ok(is_known)
+}
+
+fn set_state(system: &mut System, address: &Address, state: &str) -> Result<bool, String> {
+    if !["up", "down"].contains(&state) {
+        return Err("the value must be `up` or `down`".to_owned());
+    }
+    let found = system.processes.iter_mut().find(|process| process.address == *address);
+    let Some(process) = found else { return Ok(false) };
+    process.is_down = state == "down";
+    process.gaps.is_disputed = false;
+    Ok(true)
 }
 
 /// A replica and its master switch roles.

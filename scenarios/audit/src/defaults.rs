@@ -4,12 +4,7 @@ use super::access;
 use super::deployment::{
     Condition, Deployment, Kind, Role, Supports, System, Version, WINDOWS_PORT,
 };
-
-type Defaults = &'static [(&'static str, &'static str)];
-
-// The defaults of other versions than those of the models, which declare theirs as `assumed`.
-const BEFORE_REDIS_7: Defaults = &[("repl-diskless-sync", "no")];
-const SINCE_ETCD_3_5: Defaults = &[("pre-vote", "true")];
+use super::model::Defaults;
 
 pub(super) fn complete(deployment: &mut Deployment) {
     for system in &mut deployment.systems {
@@ -45,24 +40,19 @@ fn unresolved_master(system: &System) -> Option<(String, Condition)> {
 }
 
 pub(super) fn add_defaults(system: &mut System) {
-    let is_before_etcd_3_5 = system.is_before(&[3, 5]);
-    let is_before_redis_7 = system.is_before(&[7]);
     let kind = system.kind;
-    let protocol = crate::registry::find(kind.protocol()).expect("audits use shipped protocols");
-    for process in &mut system.processes {
+    let model = kind.model();
+    let of_versions: Vec<Defaults> =
+        system.processes.iter().map(|it| model.defaults_of_version(system, &it.role)).collect();
+    for (process, of_version) in system.processes.iter_mut().zip(of_versions) {
         let is_sentinel = process.role == Role::Sentinel;
         let applies = |setting: &str| match setting.split_once('.') {
             Some(("sentinel", _)) => is_sentinel,
             Some(("cluster", _)) => !is_sentinel && kind == Kind::Cluster,
             _ => !is_sentinel,
         };
-        let own = protocol.spellings.options.iter().filter(|known| applies(known.setting));
+        let own = model.spellings().options.iter().filter(|known| applies(known.setting));
         let assumed = own.filter_map(|known| Some((known.option, known.assumed?)));
-        let of_version: Defaults = match kind {
-            Kind::Etcd if !is_before_etcd_3_5 => SINCE_ETCD_3_5,
-            _ if is_before_redis_7 && !kind.is_ensemble() && !is_sentinel => BEFORE_REDIS_7,
-            _ => &[],
-        };
         for (option, value) in assumed.chain(of_version.iter().copied()) {
             process.settings.entry(option).or_insert_with(|| value.to_owned());
         }
@@ -97,11 +87,8 @@ fn unify(system: &mut System) -> Option<String> {
 
 /// A sentence, unless the version is that of the model.
 pub(super) fn version_note(system: &System) -> Option<String> {
-    let (model, [major, minor]) = match system.kind {
-        Kind::ZooKeeper => ("ZooKeeper", [3, 8]),
-        Kind::Etcd => ("etcd", [3, 4]),
-        Kind::Replication | Kind::Sentinel | Kind::Cluster => ("Redis", [7, 0]),
-    };
+    let model = system.kind.model().products()[0];
+    let [major, minor] = system.kind.model().followed_version();
     let follows = format!("the model follows {model} {major}.{minor}");
     let Some(Version { product, number }) = &system.version else {
         return Some(format!("The files show no version; {follows}."));

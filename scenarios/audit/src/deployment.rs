@@ -1,13 +1,16 @@
-//! A deployment as its files describe it: systems, their processes, and their settings.
+//! A deployment as its servers or its files describe it: systems, their processes, and their settings.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::RangeInclusive;
 
+use serde::{Deserialize, Serialize};
+
 use super::access::Access;
 use super::read::is_loopback;
+use super::running::Gaps;
 
-/// All that the files describe.
+/// All that the servers or the files describe.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Deployment {
     pub(crate) systems: Vec<System>,
@@ -21,6 +24,14 @@ pub(crate) struct Deployment {
     pub(crate) files_read: usize,
     /// The files in folders that describe no deployment.
     pub(crate) files_skipped: Vec<String>,
+    /// The services of a Compose file that run no audited server.
+    pub(crate) not_judged: BTreeSet<String>,
+    /// True if the containers reach each other over a bridge, which exists on one machine.
+    pub(crate) share_machine: bool,
+    /// True if it was read from running servers.
+    pub(crate) is_running: bool,
+    /// The systems whose servers report that they take no writes.
+    pub(crate) stopped: Vec<String>,
 }
 
 /// A fact that no file shows, and that can turn the verdict.
@@ -66,7 +77,8 @@ pub(crate) struct System {
     pub(crate) version: Option<Version>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
 pub(crate) enum Kind {
     /// A Redis master and its replicas, without automatic failover.
     Replication,
@@ -94,11 +106,12 @@ pub(crate) struct Process {
     pub(crate) address: Address,
     pub(crate) role: Role,
     pub(crate) settings: Settings,
-    /// Whether the files show that it has failed already.
+    /// Whether it has failed already.
     pub(crate) is_down: bool,
     /// Whether it has renamed a command with which Sentinels would promote it.
     pub(crate) rejects_promotion: bool,
     pub(crate) access: Access,
+    pub(crate) gaps: Gaps,
 }
 
 /// Modeled options with valid values, both as the real system spells them: `appendonly` is `yes`.
@@ -156,33 +169,6 @@ impl fmt::Display for Address {
     }
 }
 
-impl Kind {
-    /// The name of the protocol that models it.
-    pub(crate) const fn protocol(self) -> &'static str {
-        match self {
-            Self::Replication => "redis-replication",
-            Self::Sentinel => "redis-sentinel",
-            Self::Cluster => "redis-cluster",
-            Self::ZooKeeper => "zab",
-            Self::Etcd => "raft",
-        }
-    }
-
-    pub(crate) const fn title(self) -> &'static str {
-        match self {
-            Self::Replication => "Redis without failover",
-            Self::Sentinel => "Redis Sentinel",
-            Self::Cluster => "Redis Cluster",
-            Self::ZooKeeper => "ZooKeeper",
-            Self::Etcd => "etcd",
-        }
-    }
-
-    pub(crate) const fn is_ensemble(self) -> bool {
-        matches!(self, Self::ZooKeeper | Self::Etcd)
-    }
-}
-
 impl System {
     pub(crate) const fn is_large(&self) -> bool {
         self.processes.len() > 12
@@ -207,7 +193,8 @@ impl System {
 impl Process {
     pub(crate) fn new(address: Address, role: Role, settings: Settings) -> Self {
         let access = Access::default();
-        Self { address, role, settings, is_down: false, rejects_promotion: false, access }
+        let gaps = Gaps::default();
+        Self { address, role, settings, is_down: false, rejects_promotion: false, access, gaps }
     }
 
     pub(crate) const fn master(&self) -> Option<&Address> {

@@ -3,8 +3,9 @@
 use serde::Serialize;
 use sim_engine::{Duration, Ending, History, Instant, Key, Operation, OperationRecord, Reply};
 
+use super::model::WRITE_INTERVAL;
 use super::scenario::Writer;
-use super::times::{Schedule, TOLERANCE, WRITE_INTERVAL};
+use super::times::{Schedule, TOLERANCE};
 
 /// Writes have resumed if they succeed for this long at the end of a run.
 const STEADY: Duration = Duration::secs(1);

@@ -1,8 +1,14 @@
-//! `partitura audit`: what each failure does to a deployment, from its configuration files.
+//! The command `partitura audit`: what each failure does to a deployment, read from its running
+//! servers or from its files. Only that program uses this crate, so its API can change in any
+//! release.
 //!
 //! ```text
-//! files ──read──> Deployment ──failure──> Case ──scenario, study──> Finding ──> advice, output
+//! servers ──running──┐
+//!                    ├─> Deployment ──failure──> Case ──scenario, study──> Finding ──> advice, output
+//! files ─────read────┘
 //! ```
+//!
+//! `model` has what differs between the systems.
 
 mod access;
 mod advice;
@@ -12,9 +18,11 @@ mod defaults;
 mod deployment;
 mod effect;
 mod failure;
+mod model;
 mod names;
-pub(crate) mod output;
+mod output;
 mod read;
+mod running;
 mod scenario;
 mod setup;
 mod study;
@@ -27,8 +35,8 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use indicatif::ProgressBar;
-use partitura::Problem;
 use partitura::sweep::Workers;
+use partitura::{Problem, Registry};
 
 use access::{Barrier, Purpose};
 use advice::Plan;
@@ -37,8 +45,10 @@ use change::Change;
 use deployment::{Address, Condition, Kind, Process, Role, System, Version};
 use effect::{Loss, Summary, Writes};
 use failure::{Failure, Fault};
+pub use output::{Limits, Output, wrapped};
+pub use running::{Credentials, Snapshot, Target};
 use setup::Setup;
-pub(crate) use study::Seeds;
+pub use study::Seeds;
 use study::{Studies, Study};
 use why::{Reasons, Why};
 
@@ -49,16 +59,33 @@ const PROCESSES_MAX: usize = 250;
 
 /// What to audit, as the command line states it.
 #[derive(Debug)]
-pub(crate) struct Request<'a> {
-    pub(crate) paths: &'a [String],
-    pub(crate) zones: &'a [String],
-    pub(crate) sets: &'a [String],
-    pub(crate) has_pairs: bool,
-    pub(crate) seeds: Option<Seeds>,
+pub struct Request<'a> {
+    /// What describes the deployment.
+    pub input: Input<'a>,
+    /// The values of `--zone`.
+    pub zones: &'a [String],
+    /// The values of `--set`.
+    pub sets: &'a [String],
+    /// True if pairs of failures are tried, too.
+    pub has_pairs: bool,
+    /// `None` for the usual number.
+    pub seeds: Option<Seeds>,
+    /// It must have the protocols of the audited systems.
+    pub registry: &'static Registry,
 }
 
+/// What describes a deployment.
+#[derive(Clone, Copy, Debug)]
+pub enum Input<'a> {
+    /// Files, folders, and `-` for standard input.
+    Files(&'a [String]),
+    /// What its servers have told.
+    Servers(&'a Snapshot),
+}
+
+/// The results of all failures of a deployment.
 #[derive(Debug)]
-pub(crate) struct Audit {
+pub struct Audit {
     setup: Setup,
     changes: Vec<Change>,
     /// The worst first.
@@ -98,20 +125,24 @@ struct Row {
 }
 
 impl Audit {
-    pub(crate) fn run(
+    /// Reads the deployment, simulates each failure, and tries remedies.
+    pub fn run(
         request: &Request<'_>,
         workers: Workers,
         progress: &ProgressBar,
     ) -> Result<Self, Problem> {
         let changes = request.sets.iter().map(|text| Change::parse(text));
         let changes: Vec<Change> = changes.collect::<Result<_, _>>()?;
-        let mut deployment = read::read(request.paths)?;
+        let mut deployment = match request.input {
+            Input::Files(paths) => read::read(paths)?,
+            Input::Servers(snapshot) => snapshot.deployment()?,
+        };
         defaults::complete(&mut deployment);
         let setup = Setup::new(deployment, &changes, request.zones)?;
         let failures = failures(&setup, request.has_pairs)?;
         progress.set_length(failures.len().try_into().unwrap_or(u64::MAX));
 
-        let mut studies = Studies::new(workers);
+        let mut studies = Studies::new(workers, request.registry);
         let mut reasons_by_study = BTreeMap::new();
         let mut names = BTreeSet::new();
         let mut findings = Vec::new();
@@ -208,7 +239,8 @@ impl Row {
     }
 }
 
-/// Runs a system without a failure, if every lost host seems to stop it.
+/// The groups whose servers say that they take no writes, and those that take none in a run without
+/// a failure. That run is made if every lost host seems to stop a system.
 fn already_stopped(
     findings: &[Finding],
     setup: &Setup,
@@ -216,7 +248,11 @@ fn already_stopped(
 ) -> Result<Vec<String>, Problem> {
     let failure = Failure::none();
     let mut all = Vec::new();
-    for position in 0..setup.systems().len() {
+    for (position, system) in setup.systems().iter().enumerate() {
+        if setup.deployment.stopped.contains(&system.name) {
+            all.push(system.name.clone());
+            continue;
+        }
         let own = findings.iter().filter(|finding| finding.system == position);
         let mut of_hosts = own.filter(|finding| finding.failure.is_one_host_down());
         if of_hosts.any(|finding| finding.worst().writes != Writes::Stop) {

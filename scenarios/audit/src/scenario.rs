@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use partitura::{Prepared, Problem};
+use partitura::{Prepared, Problem, Registry};
 use protocols::redis::cluster::key_slot;
 use serde_json::{Value, json};
 use sim_engine::Duration;
@@ -10,7 +10,8 @@ use sim_engine::Duration;
 use super::case::{Case, Node, Probe, StagedBarrier};
 use super::deployment::{Kind, Role, Settings};
 use super::failure::Fault;
-use super::times::{Schedule, WRITE_INTERVAL};
+use super::model::{Client, WRITE_INTERVAL};
+use super::times::Schedule;
 
 const SYSTEM: &str = "deployment";
 /// A client gives up a write after this time, and tries the next one.
@@ -64,8 +65,8 @@ fn key_at(master: &Node<'_>, prefix: &str) -> String {
         .expect("each slot has a key")
 }
 
-pub(super) fn prepared(file: &Value) -> Result<Prepared, Problem> {
-    let scenario = crate::registry::shipped().parse(SYSTEM, &file.to_string());
+pub(super) fn prepared(registry: &Registry, file: &Value) -> Result<Prepared, Problem> {
+    let scenario = registry.parse(SYSTEM, &file.to_string());
     scenario.and_then(|scenario| partitura::prepare(&scenario, SYSTEM, None)).map_err(|problem| {
         Problem::new(format!("the model refuses these settings: {}", problem.what))
             .hint("change the setting with `--set NAME=VALUE`".to_owned())
@@ -75,18 +76,17 @@ pub(super) fn prepared(file: &Value) -> Result<Prepared, Problem> {
 pub(super) fn file(case: &Case<'_>, seed: u64, schedule: Schedule) -> Value {
     let kind = case.system.kind;
     let common = common_settings(case);
-    let mut config = json!(common);
-    config["client_give_up"] = json!(GIVE_UP);
-    if kind == Kind::Etcd {
-        config["profile"] = json!("etcd");
-        config["client_retry"] = json!(WRITE_INTERVAL);
+    let model = kind.model();
+    let mut config = model.config();
+    for (option, value) in &common {
+        config[option] = json!(value);
     }
+    config["client_give_up"] = json!(GIVE_UP);
     let writers = writers(case);
     let servers = case.nodes.iter().map(|node| server(case, node, &common));
     let clients = writers.iter().map(|writer| client(case, writer, schedule));
     let last_write = Duration::millis(schedule.end.as_millis() - 2 * GIVE_UP.as_millis());
-    // The model of ZooKeeper has no counters. It acknowledges only what a majority has stored.
-    let has_counters = kind != Kind::ZooKeeper;
+    let has_counters = model.has_counters();
     let operation = if has_counters { "increment" } else { "write" };
     let workload = writers.iter().map(|writer| {
         json!({
@@ -107,7 +107,7 @@ pub(super) fn file(case: &Case<'_>, seed: u64, schedule: Schedule) -> Value {
         "format": 2, "name": case.failure.kind(), "family": "audit", "title": title,
         "lesson": "Each client writes ten times a second.",
         "seed": seed,
-        "systems": [{"name": SYSTEM, "protocol": kind.protocol(), "config": config}],
+        "systems": [{"name": SYSTEM, "protocol": model.protocol(), "config": config}],
         "nodes": servers.chain(clients).collect::<Value>(),
         "network": {"delay": {"uniform": {"min": "200us", "max": "1ms"}}},
         "disk": {"sync": "1ms"},
@@ -165,8 +165,7 @@ fn server(case: &Case<'_>, node: &Node<'_>, common: &Settings) -> Value {
     let role = match node.process.role {
         Role::Master { .. } | Role::Replica { .. } | Role::Voter => "server",
         Role::Sentinel => "sentinel",
-        Role::Observer if case.system.kind == Kind::Etcd => "learner",
-        Role::Observer => "observer",
+        Role::Observer => case.system.kind.model().observer(),
     };
     json!({"name": node.name, "role": {role: settings}})
 }
@@ -174,28 +173,16 @@ fn server(case: &Case<'_>, node: &Node<'_>, common: &Settings) -> Value {
 /// A client that knows a process on its side of the failure, if there is one.
 fn client(case: &Case<'_>, writer: &Writer, schedule: Schedule) -> Value {
     let Probe { leader } = case.probes[writer.probe];
-    let contact = |role: Role| {
-        let all = case.nodes.iter().filter(|node| node.process.role == role);
-        let distance = |node: &&Node<'_>| {
-            (node.process.is_down, node.fails.second, node.fails.first != writer.is_local)
-        };
-        all.min_by_key(distance).map(|node| &node.name)
+    let is_guide = |node: &&Node<'_>| matches!(node.process.role, Role::Sentinel | Role::Voter);
+    let distance = |node: &&Node<'_>| {
+        (node.process.is_down, node.fails.second, node.fails.first != writer.is_local)
     };
-    let settings = match case.system.kind {
-        Kind::Replication => json!({"contact": case.nodes[leader].name, "keeps_contact": true}),
-        // It looks for another master only after its connection has closed, or after `READONLY`.
-        Kind::Sentinel if writer.waits => {
-            json!({"contact": case.nodes[leader].name, "give_up": schedule.end})
-        }
-        Kind::Cluster if writer.waits => json!({"give_up": schedule.end}),
-        Kind::Sentinel => json!({"asks_sentinels": true, "contact": contact(Role::Sentinel)}),
-        Kind::Cluster => json!({}),
-        Kind::ZooKeeper => {
-            let voters = contact(Role::Voter);
-            json!({"contact": voters, "keeps_contact": true, "backoff": WRITE_INTERVAL})
-        }
-        Kind::Etcd => json!({"contact": contact(Role::Voter), "keeps_contact": true}),
-    };
+    let guide = case.nodes.iter().filter(is_guide).min_by_key(distance);
+    let settings = case.system.kind.model().client(&Client {
+        leader: &case.nodes[leader].name,
+        guide: guide.map(|node| node.name.as_str()),
+        waits_until: writer.waits.then_some(schedule.end),
+    });
     json!({"name": writer.name, "role": {"client": settings}})
 }
 
@@ -216,11 +203,8 @@ fn steps(case: &Case<'_>, schedule: Schedule, writers: &[Writer]) -> Vec<Value> 
             steps.push(json!({"at": at, "do": {"crash": {"nodes": down}}}));
         }
     }
-    // ZooKeeper elects the last voter by itself.
-    if case.system.kind == Kind::Etcd {
-        let fire = json!({"node": case.nodes[case.probes[0].leader].name, "timer": "election"});
-        steps.push(json!({"at": "1ms", "do": {"fire": fire}, "may_miss": true}));
-    }
+    let leader = &case.nodes[case.probes[0].leader].name;
+    steps.extend(case.system.kind.model().first_steps(leader));
     let times = [(schedule.first_fault, schedule.lasts), (schedule.last_fault, None)];
     for (index, (at, lasts)) in times.into_iter().enumerate() {
         let mut nodes =

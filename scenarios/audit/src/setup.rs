@@ -10,7 +10,9 @@ use super::case::Case;
 use super::change::Change;
 use super::deployment::{Address, Condition, Deployment, System};
 use super::failure::{self, Failure, Fault, Target};
-use super::read;
+use super::{read, running};
+
+const LOOPBACK: &str = "127.0.0.1";
 
 /// The hosts of each machine or zone.
 pub(super) type Members = BTreeMap<String, BTreeSet<String>>;
@@ -26,6 +28,8 @@ pub(super) struct Setup {
     pub(super) zones: Members,
     /// `container` or `pod` for each host that is one, even after it is placed.
     pub(super) contained: BTreeMap<String, &'static str>,
+    /// True if the hosts are containers on one machine, and the command line places none of them.
+    pub(super) is_one_machine: bool,
     ignores_barriers: bool,
 }
 
@@ -42,17 +46,33 @@ impl Setup {
                 contained.extend(hosts.iter().map(|host| (host.clone(), kind)));
             }
         }
+        // All loopback addresses are on one machine.
+        let mut placed = BTreeMap::new();
+        for host in failure::hosts(&deployment.systems) {
+            if read::is_loopback(host) && host != LOOPBACK {
+                placed.insert(host.to_owned(), LOOPBACK.to_owned());
+            }
+        }
         let mut setup = Self {
             deployment,
             barriers: Vec::new(),
-            placed: BTreeMap::new(),
+            placed,
             zones: Members::new(),
             contained,
+            is_one_machine: false,
             ignores_barriers: false,
         };
         setup.apply(changes)?;
         zones.iter().try_for_each(|text| setup.add_zone(text))?;
         setup.drop_settled_conditions(changes);
+        let gaps = running::conditions(setup.systems());
+        setup.deployment.conditions.extend(gaps);
+        setup.is_one_machine =
+            setup.deployment.share_machine && setup.placed.is_empty() && setup.zones.is_empty();
+        if setup.is_one_machine {
+            // They cannot run on different machines, so the verdict is about containers.
+            setup.deployment.conditions.retain(|it| !matches!(it, Condition::Containers { .. }));
+        }
         Ok(setup)
     }
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use partitura::Problem;
 use partitura::sweep::Workers;
+use partitura::{Problem, Registry};
 
 use super::case::{Case, Shape};
 use super::deployment::System;
@@ -19,10 +19,11 @@ const RETRIES_IN_DOUBT: u64 = 6;
 
 /// The number of seeds of a case.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Seeds {
+pub struct Seeds {
     /// If these agree, and have no times and no loss.
-    pub(crate) least: u64,
-    pub(crate) most: u64,
+    pub least: u64,
+    /// In all other cases.
+    pub most: u64,
 }
 
 impl Seeds {
@@ -47,6 +48,7 @@ pub(super) struct Study {
 
 #[derive(Clone, Debug)]
 pub(super) struct Sample {
+    pub(super) registry: &'static Registry,
     pub(super) seed: u64,
     pub(super) schedule: Schedule,
     pub(super) effects: Vec<Effect>,
@@ -56,13 +58,14 @@ pub(super) struct Sample {
 #[derive(Debug)]
 pub(super) struct Studies {
     workers: Workers,
+    registry: &'static Registry,
     positions: BTreeMap<Shape, usize>,
     pub(super) all: Vec<Study>,
 }
 
 impl Studies {
-    pub(super) const fn new(workers: Workers) -> Self {
-        Self { workers, positions: BTreeMap::new(), all: Vec::new() }
+    pub(super) const fn new(workers: Workers, registry: &'static Registry) -> Self {
+        Self { workers, registry, positions: BTreeMap::new(), all: Vec::new() }
     }
 
     /// Returns the position of the study of a case.
@@ -90,7 +93,7 @@ impl Studies {
         case: &Case<'_>,
         seeds: std::ops::Range<u64>,
     ) -> Result<Vec<Sample>, Problem> {
-        let sample = |seed| Sample::of(case, seed, 0)?.with_retries(case, RETRIES);
+        let sample = |seed| Sample::of(self.registry, case, seed, 0)?.with_retries(case, RETRIES);
         let done = self.workers.each(seeds, None, &|| Ok(()), &|(), seed| (sample(seed), false))?;
         done.results.into_iter().collect()
     }
@@ -103,13 +106,19 @@ fn is_certain(samples: &[Sample]) -> bool {
 }
 
 impl Sample {
-    fn of(case: &Case<'_>, seed: u64, retries: u64) -> Result<Self, Problem> {
+    fn of(
+        registry: &'static Registry,
+        case: &Case<'_>,
+        seed: u64,
+        retries: u64,
+    ) -> Result<Self, Problem> {
         let schedule = Schedule::of(case, seed, retries);
-        let history = scenario::prepared(&scenario::file(case, seed, schedule))?.history(seed);
+        let history =
+            scenario::prepared(registry, &scenario::file(case, seed, schedule))?.history(seed);
         let writers = scenario::writers(case);
         let effects =
             (0..case.probes.len()).map(|probe| Effect::of(&history, &writers, probe, schedule));
-        Ok(Self { seed, schedule, effects: effects.collect() })
+        Ok(Self { registry, seed, schedule, effects: effects.collect() })
     }
 
     fn stops(&self) -> usize {
@@ -121,7 +130,7 @@ impl Sample {
         if self.stops() == 0 {
             return Ok(self.clone());
         }
-        let longer = Self::of(case, self.seed, retries)?;
+        let longer = Self::of(self.registry, case, self.seed, retries)?;
         Ok(if longer.effects == self.effects { self.clone() } else { longer })
     }
 }

@@ -43,7 +43,8 @@ pub(super) struct Why {
 
 pub(super) fn recorded(case: &Case<'_>, study: &Study, command: String) -> Result<Report, Problem> {
     let typical = &study.typical;
-    let prepared = scenario::prepared(&scenario::file(case, typical.seed, typical.schedule))?;
+    let file = scenario::file(case, typical.seed, typical.schedule);
+    let prepared = scenario::prepared(typical.registry, &file)?;
     Ok(partitura::run::abridged(&prepared, typical.seed, command))
 }
 

@@ -84,7 +84,7 @@ pub(super) enum Command {
     Why(WhyArguments),
     /// Check that each mutant violates an invariant
     Mutants(MutantsArguments),
-    /// Try every failure of a Redis, ZooKeeper or etcd deployment, from its files
+    /// Try every failure of a Redis, ZooKeeper or etcd deployment
     Audit(Box<AuditArguments>),
     /// Check the consistency of a client history
     CheckHistory(CheckHistoryArguments),

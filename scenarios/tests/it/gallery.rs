@@ -77,7 +77,7 @@ fn gallery_shares_the_script_and_shortens_a_long_run() {
     assert!(folder.run("gallery out kafka-steady").status.success());
     let read = |path: &str| std::fs::read_to_string(folder.0.join("out").join(path)).unwrap();
     let player = read("kafka-steady/kafka/report.html");
-    assert!(player.len() < 110_000, "{} bytes", player.len());
+    assert!(player.len() < 75_000, "{} bytes", player.len());
     assert!(player.contains("src=\"../../player.js\""));
     assert!(read("player.js").contains("class Player"));
     assert!(read("benchmarks.html").contains("href=\"kafka-steady/kafka/report.html\""));

@@ -93,3 +93,21 @@ fn a_slide_names_its_partition_but_no_later_outcome() {
         assert!(!has(split, later) && has(slides.last().unwrap(), later), "{later}");
     }
 }
+
+#[test]
+fn a_column_has_its_width_and_letters_of_at_least_8_points() {
+    /// 8 pt in thousandths of a pixel.
+    const SMALLEST: u64 = 10_667;
+    for name in ["split-brain", "sen-partition-split-brain", "txn2-coordinator-crash-blocks-locks"]
+    {
+        let report = report(name);
+        for width in [321, 566] {
+            let svg = reports::figure::column(&report, width).svg;
+            let drawn_width = values(&svg, "viewBox")[0].split(' ').nth(2).unwrap();
+            assert_eq!(drawn_width, width.to_string(), "{name}");
+            let sizes = values(&svg, "font-size");
+            let smallest = sizes.into_iter().map(thousandths).min().unwrap();
+            assert!(smallest >= SMALLEST, "{name}: {smallest}");
+        }
+    }
+}

@@ -29,7 +29,7 @@ const LAYERS: [(&str, &str); 5] = [
     (
         "scenarios/src",
         "family catalog program_line workloads external registry scenario lang what_if compare \
-         client_history conform audit cli main",
+         client_history conform cli main",
     ),
 ];
 

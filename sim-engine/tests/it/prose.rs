@@ -15,7 +15,7 @@ const CHECKED: [&str; 11] = [
     "reports/src/timeline.rs",
     "reports/src/why/",
     "scenarios/harness/src/run/report.rs",
-    "scenarios/src/audit/why.rs",
+    "scenarios/audit/src/why.rs",
     "scenarios/src/compare/",
 ];
 
@@ -51,7 +51,7 @@ const ALLOWED: [(&str, &str); 22] = [
     ("report.rs", "changes_text is_about main_clause"),
     // The names of options and of placeholders are identifiers, too.
     ("story/outages/reason.rs", "option"),
-    ("audit/why.rs", "clause has_own_setting lacks_majority"),
+    ("audit/src/why.rs", "clause has_own_setting lacks_majority"),
     // No table has the letter that is the name of a node.
     ("figure/tables/place.rs", "letters"),
     // Decimal numbers for JSON, headings, and keywords of scenario files.

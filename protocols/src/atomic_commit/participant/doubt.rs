@@ -105,8 +105,7 @@ impl Participant {
         inquiry.states.extend(own.map(|own| (me, own)));
         doubt.inquiry = Some(inquiry);
         // A peer may have the decision, or may not have voted and can still abort.
-        let peers = config.phases == Phases::Three || config.cooperative;
-        let peers = plan.peers(me).filter(|_| peers);
+        let peers = plan.peers(me).filter(|_| config.cooperative);
         let is_backup =
             |role: &CommitRole| matches!(role, CommitRole::Coordinator(it) if it.backup);
         let backups = cx

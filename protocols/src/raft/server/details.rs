@@ -65,8 +65,8 @@ impl Server {
         match &self.role {
             Role::Follower => {}
             Role::PreCandidate(votes) | Role::Candidate(votes) => {
-                let voters: Vec<&str> = votes.granted.iter().map(|id| nodes.name(*id)).collect();
-                rows.push(Row::plain("votes from", voters.join(" ")));
+                let names: Vec<&str> = votes.granted.iter().map(|id| nodes.name(*id)).collect();
+                rows.push(Row::plain("votes from", names.join(" ")));
             }
             Role::Leader(leader) => {
                 rows.push(Row::plain("nextIndex", by_peer(&leader.progress, nodes, |it| it.next)));

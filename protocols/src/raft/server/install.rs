@@ -129,11 +129,11 @@ impl Server {
         };
         let progress = &mut leader.state.progress[position];
         let ProgressState::Snapshot { index, offset } = progress.state else { return };
-        // A duplicate reply must not send a part again, or the copies would multiply.
-        if index != reply.index || offset == reply.received {
+        if index != reply.index {
             return;
         }
         progress.state = ProgressState::Snapshot { index, offset: reply.received };
+        // A duplicate reply must not send a part again, or the copies would multiply.
         // With fewer records than before, the follower has restarted: the next heartbeat repeats
         // the part.
         if reply.received > offset {

@@ -206,7 +206,6 @@ impl Progress {
             self.inflight.pop_front();
         }
         self.state = ProgressState::Replicate;
-        self.probe_sent = false;
         is_new
     }
 

@@ -270,7 +270,7 @@ impl Server {
         }
         // A removed leader leads until its removal is committed. Before that, it may be the only
         // server that can be elected (dissertation §4.2.2).
-        if !latest.is_voter(self.id) && matches!(self.role, Role::Leader(_)) {
+        if !latest.is_voter(self.id) {
             let term = self.durable.term;
             out.emit(Fact::SteppedDown { why: StepDown::Removed { term } });
             self.become_follower(cx, term, None, out);

@@ -1,15 +1,16 @@
 //! Whether one process of Redis accepts the connection of another: `bind`, protected mode, `AUTH`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use sha2::{Digest, Sha256};
 
 use super::{Connection, Purpose};
-use crate::deployment::{Role, System};
+use crate::deployment::{Address, Role, System};
 
 /// What the files of a process show about its connections. `None` is not shown, and not judged.
 #[derive(Clone, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "each one comes from another directive or reply")]
 pub(crate) struct Access {
     pub(crate) bind: Option<Bind>,
     /// Also `None` if a server's file lacks it: the Docker images have another default than Redis.
@@ -30,6 +31,10 @@ pub(crate) struct Access {
     pub(crate) id: Option<String>,
     /// The address in `replica-announce-ip` or its like, if that is a loopback address.
     pub(crate) announced_loopback: Option<String>,
+    /// Whether a running replica reports that its link is down, although its master is up.
+    pub(crate) has_broken_link: bool,
+    /// The running processes to which a Sentinel or a cluster node reports no connection.
+    pub(crate) unreached: BTreeSet<Address>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -89,6 +94,8 @@ pub(super) enum Refusal {
     NeedlessLogin,
     /// A Sentinel without `sentinel-pass` sends its own password, and the other one has another.
     OwnPassword,
+    /// The running process reports it, and no setting that was read explains it.
+    Reported,
 }
 
 const DEFAULT_USER: &[u8] = b"default";
@@ -175,6 +182,22 @@ impl Access {
 }
 
 pub(super) fn admission(connection: Connection<'_>, system: &System) -> Admission {
+    let Connection { from, to, purpose, is_present } = connection;
+    let is_reported = match purpose {
+        Purpose::Replicate => is_present && from.access.has_broken_link,
+        Purpose::Monitor | Purpose::Vote | Purpose::Bus | Purpose::Elect => {
+            from.access.unreached.contains(&to.address)
+        }
+    };
+    match by_settings(connection, system) {
+        Admission::Accepted | Admission::Unshown { .. } if is_reported => {
+            Admission::Refused(Refusal::Reported)
+        }
+        admission => admission,
+    }
+}
+
+fn by_settings(connection: Connection<'_>, system: &System) -> Admission {
     let Connection { from, to, purpose, .. } = connection;
     let is_before_7 = system.is_before(&[7]);
     let is_local = to.address.is_loopback();

@@ -241,7 +241,7 @@ impl<'d> Layout<'d> {
 
     /// Gives a vote to a member that has the data already.
     fn promotions(&self) -> Alternatives {
-        let noun = if self.system.kind == Kind::Etcd { "learner" } else { "observer" };
+        let noun = self.system.kind.model().observer();
         let observers = self.system.processes.iter().filter(|process| {
             process.role == Role::Observer
                 && !process.is_down

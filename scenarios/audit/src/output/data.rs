@@ -19,6 +19,9 @@ struct AuditJson<'a> {
     format: &'static str,
     passed: bool,
     verdict: String,
+    loss: String,
+    remarks: Vec<String>,
+    not_judged: &'a BTreeSet<String>,
     conditions: Vec<String>,
     warnings: Vec<String>,
     /// One of the results.
@@ -96,7 +99,7 @@ fn barrier_json(barrier: &Barrier) -> Value {
 }
 
 impl Output<'_> {
-    fn rows(&self) -> impl Iterator<Item = (&Finding, &Row)> {
+    pub(super) fn rows(&self) -> impl Iterator<Item = (&Finding, &Row)> {
         self.audit
             .findings
             .iter()
@@ -128,7 +131,9 @@ impl Output<'_> {
         }
     }
 
-    pub(crate) fn json(&self) -> String {
+    /// An object of the format `partitura-audit/1`.
+    pub fn json(&self) -> String {
+        let verdict = self.verdict();
         let audit = self.audit;
         let deployment = &audit.setup.deployment;
         let provisos = deployment.conditions.iter().map(Proviso::of);
@@ -138,7 +143,10 @@ impl Output<'_> {
         let whole = AuditJson {
             format: "partitura-audit/1",
             passed: self.passes(),
-            verdict: self.verdict().statement,
+            verdict: verdict.statement,
+            loss: verdict.loss,
+            remarks: verdict.remarks,
+            not_judged: &deployment.not_judged,
             conditions: provisos
                 .map(|Proviso { clause, cure }| format!("{clause}; {cure}"))
                 .collect(),
@@ -161,7 +169,7 @@ impl Output<'_> {
     }
 
     /// One case for each failure and group.
-    pub(crate) fn junit(&self) -> String {
+    pub fn junit(&self) -> String {
         let mut suite = TestSuite::new("audit");
         for (finding, row) in self.rows() {
             let mut status = TestCaseStatus::success();
@@ -176,6 +184,13 @@ impl Output<'_> {
             let mut case = TestCase::new(finding.failure.to_string(), status);
             case.set_classname(row.group.clone());
             case.set_system_out(format!("writes {}", row.writes_text_with_range()));
+            suite.add_test_case(case);
+        }
+        for group in &self.audit.already_stopped {
+            let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
+            status.set_message(format!("writes to {group} are already stopped"));
+            let mut case = TestCase::new("no failure", status);
+            case.set_classname(group.clone());
             suite.add_test_case(case);
         }
         let mut report = Report::new("partitura");

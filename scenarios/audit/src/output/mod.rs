@@ -10,19 +10,18 @@ mod verdict;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use partitura::Problem;
 use partitura::document::compact;
 use partitura::output::command::quoted;
 use partitura::output::files::Files;
-use reports::lang::translate;
+use partitura::{Problem, Scenario};
+use reports::lang::{Scope, translate};
 use reports::sweep::count;
 use sim_engine::Duration;
 
-pub(crate) use self::text::wrapped;
+pub use self::text::wrapped;
 use super::advice::{Advice, Together};
 use super::defaults::version_note;
 use super::{Audit, Finding, scenario};
-use crate::lang::Translations;
 
 /// A longer name of a host is shortened, except in the list of hosts.
 const NAME_MAX: usize = 20;
@@ -38,19 +37,31 @@ const ENVIRONMENT: &str = "Messages take up to 1 ms, the data is small, and clie
 
 /// The limits beyond which an audit fails.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Limits {
-    pub(crate) outage: Option<Duration>,
-    pub(crate) loss: Option<Duration>,
+pub struct Limits {
+    /// That of the 95th percentile of an outage.
+    pub outage: Option<Duration>,
+    /// That of the time whose acknowledged writes are lost.
+    pub loss: Option<Duration>,
 }
 
-#[derive(Debug)]
-pub(crate) struct Output<'a> {
-    pub(crate) audit: &'a Audit,
-    pub(crate) translations: &'a Translations,
-    pub(crate) limits: Limits,
-    pub(crate) folder: &'a Path,
+/// An audit with all that its texts and files depend on.
+pub struct Output<'a> {
+    /// The results.
+    pub audit: &'a Audit,
+    /// Enters the language in which the figure of a scenario is drawn.
+    pub language_of: &'a dyn Fn(&Scenario) -> Scope,
+    /// The limits of the command line.
+    pub limits: Limits,
+    /// The folder for its files.
+    pub folder: &'a Path,
     /// The command that writes the folder, if this one does not.
-    pub(crate) missing_files: Option<String>,
+    pub missing_files: Option<String>,
+}
+
+impl std::fmt::Debug for Output<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Output").field("folder", &self.folder).finish_non_exhaustive()
+    }
 }
 
 impl Output<'_> {
@@ -61,7 +72,8 @@ impl Output<'_> {
         self.missing_files.as_ref().map_or(draws.clone(), |writes| format!("{writes}; {draws}"))
     }
 
-    pub(crate) fn files(&self) -> Result<Files, Problem> {
+    /// The page, the JSON, and a scenario for each failure.
+    pub fn files(&self) -> Result<Files, Problem> {
         let mut files = Files::default();
         for finding in &self.audit.findings {
             let typical = &self.audit.studies[finding.study].typical;
@@ -96,26 +108,22 @@ impl Audit {
         warnings.chain(self.setup.deployment.warnings.iter().cloned()).collect()
     }
 
-    /// What was taken for this deployment.
-    fn own_assumptions(&self) -> Vec<String> {
-        let mut all = self.setup.deployment.assumed.clone();
-        let processes = self.setup.systems().iter().flat_map(|system| &system.processes);
-        let down = processes.filter(|process| process.is_down);
-        let down: BTreeSet<String> = down.map(|process| process.address.to_string()).collect();
-        if !down.is_empty() {
-            let down = Vec::from_iter(down).join(", ");
-            all.push(format!("What the files show as down stays down: {down}."));
-        }
-        all
-    }
-
     fn assumed(&self) -> Vec<String> {
-        let mut all = self.own_assumptions();
+        let mut all = self.setup.deployment.assumed.clone();
         if self.setup.systems().iter().any(|system| system.kind.is_ensemble()) {
             all.push("The member that fails first is the leader.".to_owned());
         }
         all.push(ENVIRONMENT.to_owned());
         all
+    }
+
+    fn source(&self) -> String {
+        let deployment = &self.setup.deployment;
+        if deployment.is_running {
+            "running servers".to_owned()
+        } else {
+            counted(deployment.files_read, "file")
+        }
     }
 
     /// What the results rest on, by heading; the sentences are translated. Only the full list has
@@ -128,13 +136,13 @@ impl Audit {
         let versions: BTreeSet<String> = systems.filter_map(version_note).collect();
         let mut notes = vec![
             (CHANGED, self.changes.iter().map(|change| format!("`{change}`")).collect()),
-            ("assumed", if is_full { self.assumed() } else { self.own_assumptions() }),
+            ("assumed", if is_full { self.assumed() } else { deployment.assumed.clone() }),
             (
                 NOT_MODELED,
                 Vec::from_iter((!not_modeled.is_empty()).then(|| not_modeled.join(", "))),
             ),
             ("version", versions.into_iter().collect()),
-            ("read", vec![counted(deployment.files_read, "file")]),
+            ("read", vec![self.source()]),
             (SKIPPED, skipped_files(&deployment.files_skipped, is_full)),
         ];
         if is_full {

@@ -11,7 +11,6 @@ use super::{NAME_MAX, Output};
 use crate::effect::{Loss, Summary, Writes};
 use crate::names::ShortNames;
 use crate::{Finding, failure, scenario, why, words};
-use crate::scenario::Scenario;
 
 const FIGURES_MAX: usize = 3;
 
@@ -64,8 +63,8 @@ impl Output<'_> {
         let study = &self.audit.studies[finding.study];
         let path = super::scenario_path(finding);
         let file = scenario::file(&case, study.typical.seed, study.typical.schedule);
-        let parsed = Scenario::parse(&path, &file.to_string())?;
-        let _language = self.translations.enter(Some(&parsed));
+        let parsed = study.typical.registry.parse(&path, &file.to_string())?;
+        let _language = (self.language_of)(&parsed);
         let report = why::recorded(&case, study, format!("partitura {path}"))?;
         let svg = reports::formats::find("svg").expect("figures are a format");
         Ok((svg.render)(&report))
@@ -75,7 +74,8 @@ impl Output<'_> {
         let verdict = self.verdict();
         let class = if self.passes() { "passed" } else { "stop" };
         let warnings = self.audit.warnings().into_iter().map(|text| format!("Warning: {text}"));
-        let remarks = verdict.remarks.into_iter().chain(warnings);
+        let lines = std::iter::once(verdict.loss).chain(verdict.unjudged);
+        let remarks = lines.chain(verdict.remarks).chain(warnings);
         let remarks: Vec<String> = remarks.map(|text| format!("<p>{}</p>", html(&text))).collect();
         let statement = html(&verdict.statement);
         format!("<p id=\"verdict\" class=\"{class}\">{statement}</p>{}", remarks.concat())

@@ -28,16 +28,19 @@ struct Screen<'a> {
 }
 
 impl Output<'_> {
-    pub(crate) fn text(&self, is_full: bool) -> String {
+    /// The text for a terminal, in the current language.
+    pub fn text(&self, is_full: bool) -> String {
         let names = ShortNames::of(&failure::hosts(self.audit.setup.systems()), NAME_MAX);
         let mut screen = Screen { output: self, is_full, names, lines: Vec::new() };
-        screen.add_hosts();
+        screen.add("", &self.audit.headline(), 2);
         screen.add_verdict();
+        screen.add_hosts();
         screen.add_failures();
         screen.add_advice();
         screen.add_notes();
         screen.lines.push(String::new());
-        screen.add("", &self.last_line(), 2);
+        screen.add("", &self.availability(), 2);
+        screen.add("", &self.brief_loss(), 2);
         screen.lines.join("\n") + "\n"
     }
 }
@@ -65,7 +68,7 @@ impl Screen<'_> {
 
     fn add_hosts(&mut self) {
         let audit = self.output.audit;
-        self.add("", &audit.headline(), 2);
+        self.lines.push(String::new());
         let hosts = audit.hosts();
         let (shown, hidden) = hosts.split_at(self.shown(hosts.len(), HOSTS_MAX));
         let widths = shown.iter().map(|host| columns(&host.title()));
@@ -87,7 +90,9 @@ impl Screen<'_> {
     fn add_verdict(&mut self) {
         let verdict = self.output.verdict();
         self.lines.push(String::new());
-        self.add("", &verdict.statement, 2);
+        for line in [&verdict.statement, &verdict.loss].into_iter().chain(&verdict.unjudged) {
+            self.add("", line, 2);
+        }
         for remark in &verdict.remarks {
             self.add("  ", remark, 4);
         }
@@ -192,7 +197,7 @@ impl Screen<'_> {
 }
 
 /// A refusal whose lines fit the screen. An indented line of a hint is a command, and stays whole.
-pub(crate) fn wrapped(problem: Problem) -> Problem {
+pub fn wrapped(problem: Problem) -> Problem {
     let place = Problem { what: String::new(), hint: None, ..problem.clone() };
     let what = wrapped_after(&format!("error: {place}"), &problem.what);
     let fit = |line: &str| {

@@ -1,5 +1,7 @@
 //! Whether an audit passes, and on which conditions.
 
+use std::collections::BTreeSet;
+
 use partitura::output::command::quoted;
 
 use super::{Output, counted};
@@ -11,12 +13,22 @@ use crate::{Finding, Row, words, worst_loss};
 const LATER_MIN_MS: u64 = 1_000;
 const STOPS_IN_ANY_VERSION: &str =
     "Before Redis 7, any `bind` ends protected mode, but a lost host still stops writes.";
+const ONE_MACHINE: &str = "The containers share a bridge network, so they run on one machine. \
+    That machine is a single point of failure.";
+const FROM_FILES: &str = "This assumes that the servers start as the files say. To check the \
+    running ones, give an address instead of the files.";
+const FROM_SERVERS: &str = "Each address counts as a machine of its own; `--zone` groups them.";
+const SERVICES_SHOWN: usize = 8;
 
 #[derive(Debug)]
 pub(super) struct Verdict {
-    /// It begins with `✓` or `✕`, and has the conditions.
+    /// Whether writes go on. It begins with `✓` or `✕`, and has the conditions.
     pub(super) statement: String,
-    /// Sentences on the worst loss, and on how to replace the conditions by facts.
+    /// Whether acknowledged writes are lost. It begins with `!` if no limit says what is too much.
+    pub(super) loss: String,
+    /// The services about which the audit says nothing.
+    pub(super) unjudged: Option<String>,
+    /// Sentences on what the verdict rests on, and on how to replace its conditions by facts.
     pub(super) remarks: Vec<String>,
 }
 
@@ -31,6 +43,19 @@ pub(super) struct Proviso {
 impl Output<'_> {
     /// Why a row fails the audit, if it does.
     pub(super) fn breach(&self, finding: &Finding, row: &Row) -> Option<String> {
+        self.outage_breach(finding, row).or_else(|| {
+            let loss = words::loss(row.summary.loss);
+            let what = format!("the loss of {}, {loss}, exceeds `--max-loss`", row.group);
+            self.loses_too_much(row).then(|| format!("{what} if {}", finding.failure))
+        })
+    }
+
+    fn loses_too_much(&self, row: &Row) -> bool {
+        self.limits.loss.is_some_and(|limit| row.summary.loss > Loss::Of(limit))
+    }
+
+    /// Why writes are away for too long in a row, if they are.
+    fn outage_breach(&self, finding: &Finding, row: &Row) -> Option<String> {
         let summary = &row.summary;
         let outage = summary.without_writes_ms.map_or(0, |times| times.p95);
         let group = &row.group;
@@ -40,8 +65,6 @@ impl Output<'_> {
             format!("writes to {} stop", stopped(finding, row))
         } else if self.limits.outage.is_some_and(|limit| outage > limit.as_millis()) {
             format!("the outage of {group}, {}, exceeds `--max-outage`", words::seconds(outage))
-        } else if self.limits.loss.is_some_and(|limit| summary.loss > Loss::Of(limit)) {
-            format!("the loss of {group}, {}, exceeds `--max-loss`", words::loss(summary.loss))
         } else {
             return None;
         };
@@ -49,19 +72,27 @@ impl Output<'_> {
         Some(format!("{what} if {}{}", finding.failure, cause.unwrap_or_default()))
     }
 
-    /// One sentence for each failure that fails the audit.
-    fn breaches(&self) -> Vec<String> {
-        let first =
-            |finding: &Finding| finding.rows.iter().find_map(|row| self.breach(finding, row));
+    /// One sentence for each failure after which writes are away for too long.
+    fn outages(&self) -> Vec<String> {
+        let first = |finding: &Finding| {
+            finding.rows.iter().find_map(|row| self.outage_breach(finding, row))
+        };
         self.audit.findings.iter().filter_map(first).collect()
     }
 
-    pub(crate) fn passes(&self) -> bool {
-        self.breaches().is_empty()
+    /// The row with the greatest loss beyond the limit. Pairs of failures count, too.
+    fn excessive_loss(&self) -> Option<(&Finding, &Row)> {
+        let beyond = self.rows().filter(|(_, row)| self.loses_too_much(row));
+        beyond.min_by_key(|(_, row)| std::cmp::Reverse(row.summary.loss))
+    }
+
+    /// True if writes go on, and no limit is exceeded.
+    pub fn passes(&self) -> bool {
+        self.survives() && self.excessive_loss().is_none()
     }
 
     fn survives(&self) -> bool {
-        self.audit.already_stopped.is_empty() && self.passes()
+        self.audit.already_stopped.is_empty() && self.outages().is_empty()
     }
 
     /// Whether the loss of one host or zone stops writes.
@@ -73,7 +104,7 @@ impl Output<'_> {
 
     pub(super) fn verdict(&self) -> Verdict {
         let audit = self.audit;
-        let result = match self.breaches().as_slice() {
+        let result = match self.outages().as_slice() {
             _ if !audit.already_stopped.is_empty() => {
                 let groups = words::some_of(&audit.already_stopped, 3);
                 format!("✕ writes are already stopped, without any failure: {groups}")
@@ -90,14 +121,73 @@ impl Output<'_> {
             let all = clauses.join(", and that ");
             format!("{result}, provided that {all}{}", self.other_outcome())
         };
-        let loss = worst_loss(&audit.findings).map(|(finding, row)| {
-            let later = self.lost_after_cut(finding, row).map(words::seconds);
-            let later = later.map(|time| format!(", and those of {time} more")).unwrap_or_default();
-            format!("The worst loss is {}{later}, if {}.", row.lost_writes(), finding.failure)
+        let mut remarks = Vec::from_iter(self.already_down());
+        remarks.extend(provisos.iter().map(|proviso| words::sentence(&proviso.cure)));
+        remarks.extend(self.conditions_of_rows());
+        remarks.extend(self.premises().into_iter().map(str::to_owned));
+        let services: Vec<String> = audit.setup.deployment.not_judged.iter().cloned().collect();
+        let unjudged = (!services.is_empty()).then(|| {
+            format!("– services not judged: {}", words::some_of(&services, SERVICES_SHOWN))
         });
-        let cures = provisos.iter().map(|proviso| words::sentence(&proviso.cure));
-        let remarks = loss.into_iter().chain(cures).chain(self.conditions_of_rows()).collect();
-        Verdict { statement, remarks }
+        Verdict { statement, loss: self.loss(), unjudged, remarks }
+    }
+
+    fn already_down(&self) -> Option<String> {
+        let processes = self.audit.setup.systems().iter().flat_map(|system| &system.processes);
+        let down = processes.filter(|process| process.is_down);
+        let down: BTreeSet<String> = down.map(|process| process.address.to_string()).collect();
+        if down.is_empty() {
+            return None;
+        }
+        let names = words::some_of(&Vec::from_iter(down), 5);
+        Some(format!("Already down, in addition to each failure: {names}."))
+    }
+
+    /// What the input cannot show.
+    fn premises(&self) -> Vec<&'static str> {
+        let setup = &self.audit.setup;
+        let mut premises = Vec::new();
+        if setup.is_one_machine {
+            premises.push(ONE_MACHINE);
+        }
+        if self.survives() && !setup.deployment.is_running {
+            premises.push(FROM_FILES);
+        }
+        let is_ungrouped = setup.zones.is_empty() && setup.contained.is_empty();
+        if self.survives() && setup.deployment.is_running && is_ungrouped {
+            premises.push(FROM_SERVERS);
+        }
+        premises
+    }
+
+    /// The mark of the loss, with the row that decides it.
+    fn marked_loss(&self) -> Option<(char, &Finding, &Row)> {
+        if let Some((finding, row)) = self.excessive_loss() {
+            return Some(('✕', finding, row));
+        }
+        let (finding, row) = worst_loss(&self.audit.findings)?;
+        Some((if self.limits.loss.is_some() { '✓' } else { '!' }, finding, row))
+    }
+
+    fn loss(&self) -> String {
+        let Some((mark, finding, row)) = self.marked_loss() else { return self.brief_loss() };
+        let later = self.lost_after_cut(finding, row).map(words::seconds);
+        let later = later.map(|time| format!(", and those of {time} more")).unwrap_or_default();
+        let lost = row.lost_writes();
+        let sentence = format!("the worst loss is {lost}{later}, if {}", finding.failure);
+        match mark {
+            '✕' => format!("{mark} {sentence}; this exceeds `--max-loss`"),
+            '✓' => format!("{mark} {sentence}; this is within `--max-loss`"),
+            _ => format!("{mark} {sentence}"),
+        }
+    }
+
+    /// The loss without its failure.
+    pub(super) fn brief_loss(&self) -> String {
+        match self.marked_loss() {
+            Some((mark, _, row)) => format!("{mark} worst loss: {}", row.lost_writes()),
+            None => "✓ no single failure loses an acknowledged write".to_owned(),
+        }
     }
 
     /// For how many milliseconds after a cut the old master acknowledges writes that it loses.
@@ -108,8 +198,8 @@ impl Output<'_> {
         (row.loses_all_of_cut && later >= LATER_MIN_MS).then_some(later)
     }
 
-    /// The verdict in short, with its conditions and the worst loss.
-    pub(super) fn last_line(&self) -> String {
+    /// The statement in short, with its conditions.
+    pub(super) fn availability(&self) -> String {
         let audit = self.audit;
         let survives = self.survives();
         let result = if survives {
@@ -123,17 +213,22 @@ impl Output<'_> {
         };
         let clauses: Vec<String> =
             self.provisos().into_iter().map(|proviso| proviso.clause).collect();
-        let result = match clauses.join(", and if ") {
+        match clauses.join(", and if ") {
             none if none.is_empty() => result,
             all if survives => format!("✓ only if {all}"),
             all => format!("{result}, if {all}{}", self.other_outcome()),
-        };
-        let loss = worst_loss(&audit.findings).map(|(_, row)| row.lost_writes());
-        format!("{result}; worst loss: {}", loss.as_deref().unwrap_or("none"))
+        }
     }
 
     fn unit(&self) -> &'static str {
-        if self.audit.setup.zones.is_empty() { "host" } else { "host or zone" }
+        let setup = &self.audit.setup;
+        if setup.is_one_machine {
+            "container"
+        } else if setup.zones.is_empty() {
+            "host"
+        } else {
+            "host or zone"
+        }
     }
 
     fn survival(&self) -> String {
@@ -142,8 +237,8 @@ impl Output<'_> {
 
     /// The results on limits and on pairs, if the command asks for them.
     fn further_results(&self) -> String {
-        let has_limits = self.limits.outage.or(self.limits.loss).is_some();
-        let limits = if has_limits { ", and no limit is exceeded" } else { "" };
+        let has_limits = self.limits.outage.is_some();
+        let limits = if has_limits { ", and no outage exceeds its limit" } else { "" };
         let pairs = self.audit.findings.iter().filter(|finding| finding.failure.second.is_some());
         let all = pairs.clone().count();
         match pairs.filter(|finding| finding.worst().writes == Writes::Stop).count() {

@@ -36,7 +36,7 @@ pub(super) fn note(systems: &[System], containers: &BTreeSet<String>, notes: &mu
 }
 
 /// A name in the DNS of Kubernetes, or its short form `zk-0.zk-headless`.
-fn is_pod(host: &str) -> bool {
+pub(crate) fn is_pod(host: &str) -> bool {
     let labels: Vec<&str> = host.split('.').collect();
     let [first, service, rest @ ..] = labels.as_slice() else { return false };
     let set = first.rsplit_once('-').filter(|(_, ordinal)| is_digits(ordinal));

@@ -17,7 +17,7 @@ const TOTAL_BYTES_MAX: usize = 200 << 20;
 const HEAD_BYTES: u64 = 64 << 10;
 const ENTRIES_MAX: usize = 50_000;
 const CONFIGURATIONS: &str = "conf cfg yml yaml service";
-const DOCUMENTS: [&str; 3] = ["md", "csv", "tsv"];
+const DOCUMENTS: &str = "md markdown html htm rst adoc tex ipynb csv tsv";
 /// What a code for the terminal begins with.
 const ESCAPE: &str = "\u{1b}[";
 
@@ -37,7 +37,8 @@ pub(super) struct Input {
 impl Input {
     /// True if its name is that of a configuration, and its content could not be read.
     pub(super) fn is_unread_configuration(&self) -> bool {
-        let is_unreadable = matches!(self.skipped, Some(Reason::Binary | Reason::Unreadable));
+        let is_unreadable =
+            matches!(self.skipped, Some(Reason::Binary | Reason::Unreadable | Reason::Oversized));
         is_unreadable && is_among(paths::ending(&self.path), CONFIGURATIONS)
     }
 }
@@ -96,7 +97,7 @@ fn unreadable(path: &Path, error: &std::io::Error) -> Problem {
 
 fn load(input: &mut Input) -> Result<(), Problem> {
     let path = input.path.as_str();
-    if DOCUMENTS.contains(&paths::ending(path)) {
+    if is_among(paths::ending(path), DOCUMENTS) {
         // Documents quote configurations. `audit folder/*` names them by accident.
         input.is_named = false;
         input.skipped = Some(Reason::Document);

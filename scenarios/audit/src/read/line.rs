@@ -4,8 +4,6 @@ use std::str::FromStr;
 
 use partitura::{Position, Problem};
 
-pub(super) const UNFILLED: &str = "this line is an unfilled template";
-
 /// It has no `Debug`, because its text can contain a password.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Line<'a> {
@@ -66,14 +64,18 @@ impl<'a> Line<'a> {
         }
     }
 
+    pub(super) fn has_placeholder(self) -> bool {
+        self.text.contains("{{") || self.text.contains(['$', '<', '%'])
+    }
+
     /// An invalid value, which may be a placeholder. `rule` says what is accepted.
     pub(super) fn invalid(self, rule: &str) -> Problem {
         if self.text.contains('\u{1b}') {
             return self.problem("this line has color codes", "copy the text without colors");
         }
-        if self.text.contains("{{") || self.text.contains(['$', '<', '%']) {
+        if self.has_placeholder() {
             let hint = "give the file as it is on the server, with the values filled in";
-            return self.problem(format!("{UNFILLED}: {rule}"), hint);
+            return self.problem(format!("this line is an unfilled template: {rule}"), hint);
         }
         self.problem(rule, "correct the line, or copy it from the server again")
     }
@@ -114,4 +116,17 @@ pub(super) fn is_name(text: &str) -> bool {
 /// Whether a word is in a list that is separated by spaces.
 pub(super) fn is_among(word: &str, list: &str) -> bool {
     list.split(' ').any(|known| known == word)
+}
+
+/// As [`is_among`], but an entry that ends with `*` stands for all words that begin like it.
+pub(super) fn is_listed(word: &str, list: &str) -> bool {
+    list.split(' ').any(|known| match known.strip_suffix('*') {
+        Some(stem) => word.starts_with(stem),
+        None => known == word,
+    })
+}
+
+/// A name from the input, as a message may quote it.
+pub(super) fn shown(name: &str) -> &str {
+    if is_name(name) { name } else { "…" }
 }

@@ -30,15 +30,18 @@ use std::collections::BTreeSet;
 use partitura::Problem;
 
 pub(super) use self::address::{is_loopback, valid_address, valid_host};
+pub(super) use self::containers::is_pod;
 use self::files::Input;
-use self::format::Format;
+use self::format::{Format, mentions_product};
 use self::launch::{Draft, Launches};
 use self::notes::Notes;
-pub(super) use self::options::{is_of_sentinel, setting};
+pub(super) use self::options::{is_of_sentinel, setting, unmodeled_name};
 use self::sections::Section;
+use self::several::Refusal;
 use self::skipped::Reason;
 use self::version::Versions;
 use super::deployment::{Deployment, Kind, Process, Supports, System};
+use super::running::Snapshot;
 
 const PROCESSES_MAX: usize = 1_000;
 const SECTIONS_MAX: usize = 10 * PROCESSES_MAX;
@@ -57,16 +60,45 @@ struct Found<'a> {
 /// Reads files, folders, and standard input for `-`.
 pub(crate) fn read(paths: &[String]) -> Result<Deployment, Problem> {
     let inputs = files::collect(paths)?;
-    of_inputs(&inputs)
-        .map_err(|problem| several::with_folders(problem, &inputs, |part| of_inputs(part).is_ok()))
+    match inputs.iter().find(|input| Snapshot::is_meant(&input.text)) {
+        Some(saved) => of_saved(saved, inputs.len()),
+        None => of_inputs(&inputs).map_err(with_pointer_to_servers),
+    }
+}
+
+/// Reads what `--save` has written.
+fn of_saved(saved: &Input, input_count: usize) -> Result<Deployment, Problem> {
+    let located = |problem: Problem| Problem { origin: Some(saved.path.clone()), ..problem };
+    if input_count > 1 {
+        let what = "a saved reading of servers cannot be combined with other files";
+        return Err(located(Problem::new(what).hint("give only this file".to_owned())));
+    }
+    let snapshot = Snapshot::parse(&saved.path, &saved.text)?;
+    snapshot.deployment().map_err(located)
+}
+
+/// Running servers know what their files leave open.
+fn with_pointer_to_servers(problem: Problem) -> Problem {
+    let pointer = "audit the running servers: `partitura audit redis://HOST:PORT`, `etcd://…` or \
+                   `zookeeper://…`";
+    let hint = match &problem.hint {
+        Some(own) => format!("{own}\nor {pointer}"),
+        None => pointer.to_owned(),
+    };
+    problem.hint(hint)
 }
 
 fn of_inputs(inputs: &[Input]) -> Result<Deployment, Problem> {
+    deployment(inputs)
+        .map_err(|refusal| several::with_folders(refusal, inputs, |part| deployment(part).is_ok()))
+}
+
+fn deployment(inputs: &[Input]) -> Result<Deployment, Refusal> {
     let mut sections: Vec<Section<'_>> = Vec::new();
     for input in inputs {
         sections.extend(sections::split(input));
         if sections.len() > SECTIONS_MAX {
-            return Err(too_large());
+            return Err(too_large().into());
         }
     }
     let launches = launch::read(&sections, inputs)?;
@@ -85,7 +117,7 @@ fn of_inputs(inputs: &[Input]) -> Result<Deployment, Problem> {
     used.extend(versions.paths());
     let unused = || inputs.iter().filter(|input| !used.contains(input.path.as_str()));
     if let Some(input) = unused().find(|input| input.is_named) {
-        return Err(skipped::unknown(input));
+        return Err(skipped::unknown(input).into());
     }
     let mut files_skipped: Vec<String> = unused().map(|input| input.path.clone()).collect();
     // A container runs the version of its image, wherever its file comes from.
@@ -94,17 +126,14 @@ fn of_inputs(inputs: &[Input]) -> Result<Deployment, Problem> {
 
     let (found, templates) = without_templates(sections, inputs, &mut notes)?;
     if found.is_empty() {
-        return Err(skipped::no_deployment(inputs));
+        return Err(skipped::no_deployment(inputs).into());
     }
-    // Without it, its process would get the default settings.
-    if let Some(input) = unused().find(|input| input.is_unread_configuration()) {
-        return Err(skipped::unknown(input));
-    }
+    check_unused(&unused().collect::<Vec<_>>(), &found, &launches)?;
     files_skipped.extend(templates.iter().map(|path| (*path).to_owned()));
     let processes = found.iter().flat_map(|system| &system.processes);
     let addresses: BTreeSet<_> = processes.map(|process| &process.address).collect();
     if addresses.len() > PROCESSES_MAX {
-        return Err(too_large());
+        return Err(too_large().into());
     }
     if let Some((reason, path)) = skipped::most_telling(unused())
         && reason >= Reason::Kubernetes
@@ -123,11 +152,38 @@ fn of_inputs(inputs: &[Input]) -> Result<Deployment, Problem> {
         systems,
         assumed: notes.sentences(),
         conditions: notes.conditions,
-        warnings: Vec::new(),
+        warnings: launches.warnings.iter().cloned().collect(),
+        not_judged: launches.not_judged.clone(),
+        share_machine: launches.share_machine,
         not_modeled: notes.not_modeled,
         files_read: used.len().saturating_sub(templates.len()),
         files_skipped,
+        ..Deployment::default()
     })
+}
+
+/// Refuses a file that was not read, if the result can depend on it.
+fn check_unused(
+    unused: &[&Input],
+    found: &[Found<'_>],
+    launches: &Launches,
+) -> Result<(), Problem> {
+    // Without it, its process would get the default settings.
+    if let Some(input) = unused.iter().find(|input| input.is_unread_configuration()) {
+        return Err(skipped::unknown(input));
+    }
+    // The file of a single server is often a base, to which a manifest or a script adds members.
+    let is_single = found.iter().all(|system| system.processes.len() == 1);
+    let related = unused.iter().copied().filter(|input| mentions_product(&input.text));
+    if is_single
+        && launches.projects.is_empty()
+        && let Some((reason, path)) = skipped::most_telling(related)
+    {
+        let refusal = reason.refusal(path);
+        let what = format!("the members are unknown: {}", refusal.what);
+        return Err(Problem { what, ..refusal });
+    }
+    Ok(())
 }
 
 fn systems<'a>(sections: &[Section<'a>], notes: &mut Notes) -> Result<Vec<Found<'a>>, Problem> {
@@ -148,7 +204,7 @@ fn configurations<'a>(
     launches: &'a Launches,
     inputs: &[Input],
     notes: &mut Notes,
-) -> Result<Vec<Section<'a>>, Problem> {
+) -> Result<Vec<Section<'a>>, Refusal> {
     sections.retain(|section| {
         !matches!(section.format, Format::Yaml | Format::Unit | Format::Command)
             && !launches.absorbed.contains(section.path)
@@ -156,7 +212,7 @@ fn configurations<'a>(
     sections.extend(launches.others.iter().map(Draft::section));
     let of_compose: Vec<Section<'a>> = launches.drafts.iter().map(Draft::section).collect();
     if sections.len() + of_compose.len() > SECTIONS_MAX {
-        return Err(too_large());
+        return Err(too_large().into());
     }
     let has_table = of_compose.iter().any(|section| section.format == Format::Nodes);
     let is_apart = |section: &mut Section<'a>| {
@@ -202,7 +258,7 @@ fn without_templates<'a>(
     let mut first_problem = None;
     let mut skipped = Vec::new();
     while let Err(problem) = systems(&sections, &mut Notes::default()) {
-        let is_unfilled = problem.what.starts_with(line::UNFILLED);
+        let is_unfilled = is_at_placeholder(&problem, &sections);
         let is_culprit = |section: &&Section<'a>| {
             let has_problem = is_unfilled && problem.origin.as_deref() == Some(section.path);
             (has_problem || skipped::is_template(section.path))
@@ -214,9 +270,9 @@ fn without_templates<'a>(
                 .iter()
                 .any(|other| other.path != template.path && sort(other) == sort(template))
         });
+        let problem = if is_unfilled { skipped::explained(problem, inputs) } else { problem };
         let (Some(&Section { path, .. }), true) = (template, skipped.len() < TEMPLATES_MAX) else {
-            let problem = first_problem.unwrap_or(problem);
-            return Err(skipped::explained(problem, inputs));
+            return Err(first_problem.unwrap_or(problem));
         };
         notes.assume(format!("{path} is an unfilled template, and is skipped."));
         sections.retain(|section| section.path != path);
@@ -224,6 +280,15 @@ fn without_templates<'a>(
         skipped.push(path);
     }
     Ok((systems(&sections, notes)?, skipped))
+}
+
+fn is_at_placeholder(problem: &Problem, sections: &[Section<'_>]) -> bool {
+    let number = problem.position.map(|position| position.line);
+    let mut lines = sections.iter().flat_map(|section| &section.lines);
+    lines.any(|line| {
+        let is_there = Some(line.number) == number && Some(line.path) == problem.origin.as_deref();
+        is_there && line.has_placeholder()
+    })
 }
 
 fn too_large() -> Problem {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use partitura::document::quoted;
 
-use crate::deployment::{Address, Condition, Kind, Process, Role, Supports};
+use crate::deployment::{Address, Condition, Kind, Process, Supports};
 
 const OWN_HOST: &str = "A process whose address no file shows has a host of its own, `unknown-N`.";
 
@@ -59,13 +59,7 @@ impl Notes {
     /// Records the timeouts that decide the length of a failover, but are not set.
     pub(super) fn missing_timeouts(&mut self, kind: Kind, processes: &[Process]) {
         for process in processes {
-            let decisive: &[&'static str] = match kind {
-                Kind::Sentinel if process.role == Role::Sentinel => &["down-after-milliseconds"],
-                Kind::Sentinel | Kind::Replication => &[],
-                Kind::Cluster => &["cluster-node-timeout"],
-                Kind::ZooKeeper => &["tickTime", "syncLimit"],
-                Kind::Etcd => &["election-timeout"],
-            };
+            let decisive = kind.model().timeouts(&process.role);
             let missing =
                 decisive.iter().copied().filter(|name| !process.settings.contains_key(name));
             self.defaulted.extend(missing);

@@ -11,38 +11,6 @@ use crate::deployment::{Kind, Settings};
 const POSITIVE: &str = "quorum down-after-milliseconds failover-timeout repl-timeout \
     repl-ping-replica-period cluster-node-timeout tickTime initLimit syncLimit";
 
-/// Directives without a model that can change the result of a failover, each with its default.
-type Unmodeled = &'static [(&'static str, Option<&'static str>)];
-
-const REDIS: Unmodeled = &[
-    ("aof-load-truncated", Some("yes")),
-    ("client-reconfig-script", None),
-    ("dual-channel-replication-enabled", Some("no")),
-    ("hz", Some("10")),
-    ("maxmemory", Some("0")),
-    ("no-appendfsync-on-rewrite", Some("no")),
-    ("rename-command", None),
-    ("repl-diskless-load", Some("disabled")),
-    ("repl-diskless-sync-max-replicas", Some("0")),
-    ("replica-read-only", Some("yes")),
-    ("resolve-hostnames", Some("no")),
-];
-const ZOOKEEPER: Unmodeled = &[
-    ("cnxTimeout", Some("5000")),
-    ("electionAlg", Some("3")),
-    ("forceSync", Some("yes")),
-    ("group", None),
-    ("leaderServes", Some("yes")),
-    ("observerMasterPort", None),
-    ("oraclePath", None),
-    ("weight", Some("1")),
-];
-const ETCD: Unmodeled = &[
-    ("force-new-cluster", Some("false")),
-    ("initial-election-tick-advance", Some("true")),
-    ("unsafe-no-fsync", Some("false")),
-];
-
 /// The canonical name and the validated value of a modeled option.
 ///
 /// Returns `None` if the option is not modeled for this kind, or if the value sets nothing: it
@@ -98,7 +66,7 @@ pub(super) fn canonical(name: &str) -> String {
 }
 
 fn spelling(kind: Kind, name: &str) -> Option<&'static Spelling> {
-    let table = crate::registry::find(kind.protocol())?.spellings;
+    let table = kind.model().spellings();
     let path = table.find(&canonical(name))?.setting;
     if (path.starts_with("cluster.") && kind != Kind::Cluster)
         || (path.starts_with("sentinel.") && kind != Kind::Sentinel)
@@ -131,22 +99,21 @@ pub(super) fn is_relevant(kind: Kind, name: &str) -> bool {
 }
 
 fn unmodeled(kind: Kind, name: &str) -> Option<(&'static str, Option<&'static str>)> {
-    let table = match kind {
-        Kind::Replication | Kind::Sentinel | Kind::Cluster => REDIS,
-        Kind::ZooKeeper => ZOOKEEPER,
-        Kind::Etcd => ETCD,
-    };
+    let table = kind.model().unmodeled();
     // ZooKeeper numbers some keys: `group.1`.
     let stem = name.split_once('.').map_or(name, |(stem, _)| stem);
     table.iter().copied().find(|(known, _)| known.eq_ignore_ascii_case(stem))
 }
 
+/// The name of a directive without a model, unless it has its default.
+pub(crate) fn unmodeled_name(kind: Kind, name: &str, value: &str) -> Option<&'static str> {
+    let (known, default) = unmodeled(kind, name)?;
+    let is_default = default.is_some_and(|default| default.eq_ignore_ascii_case(value));
+    if is_default { None } else { Some(known) }
+}
+
 pub(super) fn note_unmodeled(kind: Kind, name: &str, value: &str, notes: &mut Notes) {
-    if let Some((known, default)) = unmodeled(kind, name)
-        && default.is_none_or(|default| !default.eq_ignore_ascii_case(value))
-    {
-        notes.not_modeled.insert(known.to_owned());
-    }
+    notes.not_modeled.extend(unmodeled_name(kind, name, value).map(str::to_owned));
 }
 
 /// Stores a directive of a file if it is modeled.

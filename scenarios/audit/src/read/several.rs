@@ -5,7 +5,7 @@ use std::path::is_separator;
 use partitura::Problem;
 
 use super::files::Input;
-use super::format::Format;
+use super::format::{Format, mentions_product};
 use super::paths::folder;
 use super::sections::Section;
 
@@ -15,6 +15,19 @@ const PATHS_MAX: usize = 4;
 const LINE_MAX: usize = 97;
 /// How many levels of folders are searched.
 const DEPTH_MAX: usize = 3;
+
+/// Why an input is not audited.
+pub(super) enum Refusal {
+    Plain(Problem),
+    /// Its hint has the commands for parts of the input.
+    Listed(Problem),
+}
+
+impl From<Problem> for Refusal {
+    fn from(problem: Problem) -> Self {
+        Self::Plain(problem)
+    }
+}
 
 /// In a long list, a folder stands for its files unless it has some of another deployment.
 fn arguments<'p>(paths: &'p [String], deployments: &[Vec<String>]) -> Vec<&'p str> {
@@ -56,9 +69,9 @@ fn commands(deployments: &[Vec<String>]) -> String {
     lines.join("\n")
 }
 
-pub(super) fn listed(deployments: &[Vec<String>]) -> Problem {
-    Problem::new(format!("the input has {} deployments", deployments.len()))
-        .hint(format!("audit each on its own:\n{}", commands(deployments)))
+pub(super) fn listed(deployments: &[Vec<String>]) -> Refusal {
+    let problem = Problem::new(format!("the input has {} deployments", deployments.len()));
+    Refusal::Listed(problem.hint(format!("audit each on its own:\n{}", commands(deployments))))
 }
 
 fn with_list(problem: Problem, opening: &str, deployments: &[Vec<String>]) -> Problem {
@@ -67,30 +80,31 @@ fn with_list(problem: Problem, opening: &str, deployments: &[Vec<String>]) -> Pr
 }
 
 /// Adds the other Compose files to the problem of one.
-pub(super) fn beside_others(problem: Problem, path: &str, sections: &[Section<'_>]) -> Problem {
+pub(super) fn beside_others(problem: Problem, path: &str, sections: &[Section<'_>]) -> Refusal {
     let others: Vec<Vec<String>> = sections
         .iter()
         .filter(|section| section.format == Format::Yaml && section.path != path)
-        .filter(|section| section.lines.iter().any(|line| line.text == "services:"))
+        .filter(|other| other.lines.iter().any(|line| line.indent == 0 && line.text == "services:"))
+        .filter(|other| other.lines.iter().any(|line| mentions_product(line.text)))
         .map(|section| vec![section.path.to_owned()])
         .collect();
     if others.is_empty() {
-        problem
-    } else {
-        with_list(problem, "The other Compose files can be audited on their own:", &others)
+        return Refusal::Plain(problem);
     }
+    let opening = "The other Compose files can be audited on their own:";
+    Refusal::Listed(with_list(problem, opening, &others))
 }
 
 /// Adds the folders that are deployments by themselves to the problem of the whole input.
 pub(super) fn with_folders(
-    problem: Problem,
+    refusal: Refusal,
     inputs: &[Input],
     is_deployment: fn(&[Input]) -> bool,
 ) -> Problem {
-    let is_listed = problem.hint.as_ref().is_some_and(|hint| hint.contains("partitura audit"));
-    if is_listed {
-        return problem;
-    }
+    let problem = match refusal {
+        Refusal::Listed(problem) => return problem,
+        Refusal::Plain(problem) => problem,
+    };
     let found = folders(inputs, 1, is_deployment);
     if found.len() < 2 {
         problem

@@ -1,16 +1,13 @@
-//! Names the files that are not read, with the command whose output would do.
+//! Names the files that are not read, and what to give instead.
 
 use partitura::Problem;
 
 use super::files::Input;
-use super::line::{UNFILLED, is_among};
+use super::line::is_among;
 use super::paths::{ending, file_name};
 
 const EXPECTED: &str = "give a sentinel.conf, redis.conf, nodes.conf, zoo.cfg, Compose file, \
-    systemd unit or etcd's YAML file, or the output of `CLUSTER NODES`, `SENTINEL masters`, \
-    `INFO replication` or `etcdctl member list`";
-const COMMANDS: &str = "`redis-cli cluster nodes`, `cat sentinel.conf`, `cat zoo.cfg` or \
-    `etcdctl member list`";
+    systemd unit or etcd's YAML file";
 
 /// A later reason explains better why a folder has no deployment.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -55,7 +52,7 @@ impl Reason {
 
     pub(super) const fn noun(self) -> &'static str {
         match self {
-            Self::Document => "Markdown or a table",
+            Self::Document => "a document",
             Self::Script => "a script",
             Self::Unreadable => "unreadable",
             Self::Binary => "binary (it has a NUL byte)",
@@ -69,26 +66,16 @@ impl Reason {
 
     pub(super) fn refusal(self, path: &str) -> Problem {
         let hint = match self {
-            Self::Document => format!("give a plain file with the output of {COMMANDS}"),
-            Self::Script => format!(
-                "give a script that starts etcd by name; else give the output of {COMMANDS}"
-            ),
-            Self::Unreadable => "check its permissions and its encoding".to_owned(),
-            Self::Binary | Self::Oversized => {
-                format!("give only the configuration, or the output of {COMMANDS}")
+            Self::Unreadable => "check its permissions and its encoding",
+            Self::Document | Self::Binary | Self::Oversized => {
+                "give only the configuration, as a plain text file"
             }
-            Self::Template => {
-                "give the file as it is on the server, with the values filled in".to_owned()
-            }
-            Self::Ansible => {
-                format!("give the output of {COMMANDS} from the hosts that it has set up")
-            }
-            Self::Kubernetes | Self::Helm => {
-                format!("give the output of `kubectl exec POD -- COMMAND`, with {COMMANDS}")
+            Self::Script | Self::Template | Self::Ansible | Self::Kubernetes | Self::Helm => {
+                "give the configuration files as they are on the servers"
             }
         };
         let what = format!("this file is {}, and is not read", self.noun());
-        Problem { origin: Some(path.to_owned()), ..Problem::new(what) }.hint(hint)
+        Problem { origin: Some(path.to_owned()), ..Problem::new(what) }.hint(hint.to_owned())
     }
 }
 
@@ -116,9 +103,8 @@ pub(super) fn unknown(input: &Input) -> Problem {
 /// A template is often a part of a chart or a playbook, which is the better thing to name.
 pub(super) fn explained(problem: Problem, inputs: &[Input]) -> Problem {
     match most_telling(inputs.iter()) {
-        Some((reason, path)) if reason >= Reason::Ansible && problem.what.starts_with(UNFILLED) => {
-            let what = format!("{UNFILLED}, and {path} is {}", reason.noun());
-            Problem { what, hint: reason.refusal(path).hint, ..problem }
+        Some((reason, path)) if reason >= Reason::Ansible => {
+            Problem { what: format!("{}; {path} is {}", problem.what, reason.noun()), ..problem }
         }
         _ => problem,
     }

@@ -360,7 +360,7 @@ fn template_is_skipped_only_beside_a_filled_file() {
 }
 
 #[test]
-fn refusal_names_the_tool_and_a_command() {
+fn refusal_names_the_tool_and_what_to_give() {
     for (path, text, tool) in [
         ("values.yaml", "sentinel:\n  quorum: 2", "Helm"),
         ("site.yml", "- hosts: all\n  roles: [redis]", "Ansible"),
@@ -368,6 +368,6 @@ fn refusal_names_the_tool_and_a_command() {
     ] {
         let message = error(&[(path, text)]);
         assert!(message.starts_with(path) && message.contains(tool), "{message}");
-        assert!(message.contains("`redis-cli cluster nodes`"));
+        assert!(message.contains("as they are on the servers"));
     }
 }

@@ -47,14 +47,10 @@ impl<'a> Versions<'a> {
 
     /// The version in the file nearest to `path`. In a log, the last start counts.
     pub(super) fn nearest(&self, kind: Kind, path: &str) -> Option<Version> {
-        let products = match kind {
-            Kind::Replication | Kind::Sentinel | Kind::Cluster => "Redis Valkey",
-            Kind::ZooKeeper => "ZooKeeper",
-            Kind::Etcd => "etcd",
-        };
+        let products = kind.model().products();
         // Valkey also reports a `redis_version`.
         let (_, nearest) =
-            self.0.iter().filter(|(_, version)| is_among(version.product, products)).max_by_key(
+            self.0.iter().filter(|(_, version)| products.contains(&version.product)).max_by_key(
                 |(file, version)| (closeness(file, path), version.product == "Valkey"),
             )?;
         self.0

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use protocols_kit::{RecoveryInvariant, impairment, liveness, safety, servers};
+use protocols_kit::{
+    RecoveryInvariant, impairment, liveness, round_trip, safety, servers, too_slow,
+};
 use sim_engine::{
     Duration, Ended, Ending, Instant, Invariant, InvariantInfo, Look, NodeId, Operation, Reads,
     Recovery, Violation,
@@ -65,7 +67,9 @@ impl RecoveryInvariant<HostNode> for ServesAgain {
     const NAME: &'static str = SERVES_AGAIN.name;
 
     fn suspension(recovery: &Recovery<'_, HostNode>) -> Option<String> {
+        let patience = recovery.config().client_times().client_give_up;
         remaining_fault(recovery)
+            .or_else(|| too_slow("a round trip", round_trip(recovery), patience))
     }
 
     fn check(&self, recovery: &Recovery<'_, HostNode>) -> Result<u64, Violation> {

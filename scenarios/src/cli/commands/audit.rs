@@ -1,6 +1,6 @@
 //! `partitura audit`: tries every failure of a deployment.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 use indicatif::{ProgressBar, ProgressStyle};
@@ -8,32 +8,36 @@ use partitura::Problem;
 use partitura::output::command::quoted;
 use partitura::output::files::Drafts;
 use partitura::sweep::Workers;
+use partitura_audit::{
+    Audit, Credentials, Input, Limits, Output, Request, Seeds, Snapshot, Target, wrapped,
+};
 use sim_engine::Duration;
 
-use crate::audit::output::{Limits, Output, wrapped};
-use crate::audit::{Audit, Request, Seeds};
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::Format;
 use crate::cli::language::LanguageArguments;
 use crate::cli::program::localize;
 use crate::cli::ranges::SeedRange;
 use crate::cli::{advice, folder, input, progress};
+use crate::scenario::Scenario;
 
 const SEEDS_MAX: u64 = 10_000;
 
 const AFTER_HELP: &str = "\
 Examples:
-  partitura audit /etc/redis/sentinel.conf
-  redis-cli cluster nodes | partitura audit - --set cluster-node-timeout=5000
+  partitura audit redis://10.0.0.1:6379 --save servers.json
+  partitura audit etcd://10.0.0.1:2379 --cacert ca.crt --cert client.crt --key client.key
+  partitura audit zookeeper://10.0.0.1:2181
   partitura audit compose.yml --set redis-1/host=a --set sentinel-1/host=a
   partitura audit configs/ --zone a=10.0.0.1,10.0.0.2 --max-outage 30s --junit audit.xml
 
-It only reads files. It exits with 1 if a lost host or zone stops writes, or a limit is exceeded.";
+It changes nothing. It exits with 1 if a lost host or zone stops writes, or a limit is exceeded.";
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct AuditArguments {
-    /// Configuration files, outputs of commands, folders with them, or `-` for stdin
+    /// One address of a running server; or configuration files, outputs of commands, folders with
+    /// them, or `-` for stdin
     #[arg(value_name = "PATH", required = true)]
     paths: Vec<String>,
     /// Hosts that can fail together; repeatable
@@ -43,7 +47,7 @@ pub(crate) struct AuditArguments {
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = clap::value_parser!(u8).range(1..=2))]
     failures: u8,
-    /// Change an option, a host, or the role or master of the process HOST:PORT; repeatable
+    /// Change an option, a host, or the role, master or state of the process HOST:PORT; repeatable
     #[arg(long = "set", value_name = "[SCOPE/]NAME=VALUE")]
     sets: Vec<String>,
     /// Fail if the 95th percentile of an outage is longer, such as 30s
@@ -76,6 +80,50 @@ pub(crate) struct AuditArguments {
     /// Write no files
     #[arg(long)]
     no_files: bool,
+    #[command(flatten)]
+    servers: ServerArguments,
+}
+
+#[derive(Args)]
+#[command(next_help_heading = "Running servers")]
+struct ServerArguments {
+    /// Keep what was read, without secrets, as a file that can be audited
+    #[arg(long, value_name = "FILE")]
+    save: Option<PathBuf>,
+    /// ACL user of Redis, or user of etcd [default: `ETCDCTL_USER`]
+    #[arg(long, value_name = "NAME")]
+    user: Option<String>,
+    /// Password [default: `REDISCLI_AUTH` or `ETCDCTL_PASSWORD`]
+    #[arg(short = 'a', long, alias = "pass", allow_hyphen_values = true)]
+    password: Option<String>,
+    /// Password of Sentinels, if it differs [default: `PARTITURA_SENTINEL_AUTH`]
+    #[arg(long, value_name = "PASSWORD", allow_hyphen_values = true)]
+    sentinel_password: Option<String>,
+    /// Connect with TLS; the following options imply it
+    #[arg(long)]
+    tls: bool,
+    /// Trusted authorities [default: `ETCDCTL_CACERT`, or those of the system]
+    #[arg(long, value_name = "FILE")]
+    cacert: Option<PathBuf>,
+    /// Certificate of the client [default: `ETCDCTL_CERT`]
+    #[arg(long, value_name = "FILE")]
+    cert: Option<PathBuf>,
+    /// Key of that certificate [default: `ETCDCTL_KEY`]
+    #[arg(long, value_name = "FILE")]
+    key: Option<PathBuf>,
+    /// Name of the servers in TLS
+    #[arg(long, value_name = "NAME")]
+    sni: Option<String>,
+    /// Accept any certificate
+    #[arg(long, alias = "insecure-skip-tls-verify")]
+    insecure: bool,
+}
+
+impl std::fmt::Debug for ServerArguments {
+    /// It has passwords.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("ServerArguments").finish_non_exhaustive()
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -97,29 +145,35 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
             return Err(Problem::new(format!("`--seeds` must be between 1 and {SEEDS_MAX}")));
         }
     };
-    let name = format!("audit-{}", folder::stem(&paths[0]));
+    let target = target(arguments)?;
+    let name = target.as_ref().map_or_else(|| folder::stem(&paths[0]), Target::name);
+    let name = format!("audit-{name}");
     let usual = || folder::of_run(name.trim_end_matches('-'), sets, None);
     let folder = arguments.out.clone().unwrap_or_else(usual);
     if !arguments.no_files {
         folder::check_path(&folder)?;
     }
     let translations = arguments.language.load()?;
+    let snapshot = target.as_ref().map(Target::read).transpose().map_err(wrapped)?;
+    let input = snapshot.as_ref().map_or(Input::Files(paths), Input::Servers);
     advice::before_long_work();
     let style = ProgressStyle::with_template("{bar:32} {pos} of {len} failures {msg}");
     let bar =
         progress::add(ProgressBar::no_length()).with_style(style.expect("the template is valid"));
-    let request = Request { paths, zones, sets, has_pairs: arguments.failures == 2, seeds };
+    let has_pairs = arguments.failures == 2;
+    let registry = crate::registry::shipped();
+    let request = Request { input, zones, sets, has_pairs, seeds, registry };
     let audit = Audit::run(&request, Workers::new(arguments.jobs), &bar);
     bar.finish_and_clear();
     let _language = translations.enter_command("audit", None);
     let output = Output {
-        translations: &translations,
+        language_of: &|scenario| translations.enter(Some(&Scenario::from(scenario.clone()))),
         audit: &audit.map_err(wrapped)?,
         limits: Limits { outage: arguments.max_outage, loss: arguments.max_loss },
         folder: &folder,
-        missing_files: arguments.no_files.then(|| command(arguments)),
+        missing_files: arguments.no_files.then(|| command(arguments, target.as_ref())),
     };
-    write(&output, arguments.junit.as_deref())?;
+    write(&output, arguments, snapshot.as_ref())?;
     let out = match arguments.format {
         Format::Text => localize(&output.text(arguments.detail == Detail::Full)),
         Format::Json => output.json(),
@@ -127,9 +181,48 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
     Ok(Answer { out, code: if output.passes() { MET } else { UNMET }, ..Answer::default() })
 }
 
-fn write(output: &Output<'_>, junit: Option<&Path>) -> Result<(), Problem> {
+/// The running system that the arguments name; `None` if they are files.
+#[expect(clippy::disallowed_methods, reason = "the variables hold passwords, as for `redis-cli`")]
+fn target(arguments: &AuditArguments) -> Result<Option<Target>, Problem> {
+    let servers = &arguments.servers;
+    let address = match &arguments.paths[..] {
+        [only] if Target::is_address(only) => only,
+        paths if paths.iter().any(|path| Target::is_address(path)) => {
+            let hint = "the audit finds the other members itself; commas join several addresses";
+            let what = "an address cannot be combined with other arguments";
+            return Err(Problem::new(what).hint(hint.to_owned()));
+        }
+        _ if servers.save.is_some() => {
+            let hint = "give an address such as `redis://HOST:PORT`".to_owned();
+            return Err(Problem::new("`--save` keeps what running servers tell").hint(hint));
+        }
+        _ => return Ok(None),
+    };
+    let credentials = Credentials {
+        user: servers.user.clone(),
+        password: servers.password.clone(),
+        sentinel_password: servers.sentinel_password.clone(),
+        has_tls: servers.tls,
+        cacert: servers.cacert.clone(),
+        cert: servers.cert.clone(),
+        key: servers.key.clone(),
+        sni: servers.sni.clone(),
+        is_insecure: servers.insecure,
+    };
+    let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
+    Target::new(address, &credentials, &variable).map(Some)
+}
+
+fn write(
+    output: &Output<'_>,
+    arguments: &AuditArguments,
+    snapshot: Option<&Snapshot>,
+) -> Result<(), Problem> {
     let mut drafts = Drafts::default();
-    if let Some(path) = junit {
+    if let (Some(path), Some(snapshot)) = (&arguments.servers.save, snapshot) {
+        drafts.add(path, snapshot.text()).map_err(|error| io_problem(path, &error))?;
+    }
+    if let Some(path) = &arguments.junit {
         input::check_not_read(path)?;
         drafts.add(path, output.junit()).map_err(|error| io_problem(path, &error))?;
     }
@@ -140,10 +233,14 @@ fn write(output: &Output<'_>, junit: Option<&Path>) -> Result<(), Problem> {
     drafts.keep().map_err(|(path, error)| io_problem(&path, &error))
 }
 
-/// The same audit with its files.
-fn command(arguments: &AuditArguments) -> String {
+/// The same audit with its files. It has no password and no certificate.
+fn command(arguments: &AuditArguments, target: Option<&Target>) -> String {
     let mut words = vec!["partitura audit".to_owned()];
-    words.extend(arguments.paths.iter().map(|path| quoted(path)));
+    match (target, &arguments.servers.save) {
+        (Some(_), Some(saved)) => words.push(quoted(&saved.display().to_string())),
+        (Some(target), None) => words.push(quoted(&target.to_string())),
+        (None, _) => words.extend(arguments.paths.iter().map(|path| quoted(path))),
+    }
     words.extend(arguments.zones.iter().map(|zone| format!("--zone {}", quoted(zone))));
     words.extend(arguments.sets.iter().map(|set| format!("--set {}", quoted(set))));
     words.extend((arguments.failures == 2).then(|| "--failures 2".to_owned()));

@@ -119,7 +119,7 @@ impl<'p> Converter<'p, '_> {
                     .extend([Event::Html("<div class=\"wide\" tabindex=\"0\">".into()), event]);
             }
             Event::End(TagEnd::Table) => {
-                self.events.extend([event, Event::Html("</div>\n".into())])
+                self.events.extend([event, Event::Html("</div>\n".into())]);
             }
             _ => self.events.push(event),
         }

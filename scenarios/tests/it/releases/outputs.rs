@@ -54,7 +54,9 @@ fn collect_keys(value: &Value, path: &str, levels: usize, keys: &mut BTreeSet<St
 /// An optional key whose value was wrong: this outage has no majority, and waits for no setting.
 /// `outages.rs` reads the key in other runs.
 fn is_corrected(command: &str, key: &str) -> bool {
-    command.starts_with("split-brain ") && key.ends_with("outages[].parts[].setting: string")
+    let is_split_brain =
+        ["split-brain ", "comparison.json "].iter().any(|it| command.starts_with(it));
+    is_split_brain && key.ends_with("outages[].parts[].setting: string")
 }
 
 #[test]

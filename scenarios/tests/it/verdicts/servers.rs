@@ -217,7 +217,7 @@ fn story(file: &str) -> String {
 fn a_story_tells_all_nodes_that_crash_together() {
     let story = story(include_str!("../../testdata/regressions/sentinels-return-late.json"));
     assert!(story.contains("s1, s2 and s3 crash."), "{story}");
-    assert!(story.contains("r1 loses power."), "{story}");
+    assert!(story.contains("r1 is killed."), "{story}");
 }
 
 #[test]

@@ -10,9 +10,10 @@ use sim_engine::{
 use super::clocks::{Clocks, LATE_PINGS};
 use super::deletions::Deletions;
 use super::evidence::{NodeSet, packet};
+use super::handovers::Handovers;
 use super::recovery::{Times, instability, suspension, views};
 use super::settling::{BORROWED_EPOCH, BorrowedEpochs, Condition};
-use super::strangers::{Strangers, reaches};
+use super::strangers::{Strangers, reaches, subcommand};
 use super::{Findings, Step};
 use crate::kit::{RecoveryInvariant, RecoveryWatch, liveness};
 use crate::redis::admin::Admin;
@@ -49,11 +50,15 @@ const UNRESOLVED: &str = "two claims of one epoch are resolved only while both m
 const UNANNOUNCED: &str = "a node keeps a slot with its former owner until the new one claims it \
                            (Redis, cluster.c, clusterUpdateSlotsConfigWith)";
 
+const ABANDONED: &str = "the source of a migration can take a slot back before it gives it up \
+                         (Redis, cluster.c, clusterUpdateSlotsConfigWith)";
+
 #[derive(Debug, Default)]
 pub(super) struct ViewsConverge {
     /// The claims of each master, with the nodes at which each was its last since their start.
     claims: Vec<Vec<(Slots, NodeSet)>>,
     deletions: Deletions,
+    handovers: Handovers,
 }
 
 impl ViewsConverge {
@@ -94,6 +99,7 @@ impl Condition for ViewsConverge {
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        self.handovers.delivered(delivery);
         let Some(packet) = packet(delivery.message) else { return };
         // A replica only repeats the claim of its master, and no node adopts that.
         if !packet.header.is_master {
@@ -115,10 +121,14 @@ impl Condition for ViewsConverge {
 
     fn commanded(&mut self, node: NodeId, command: &Admin) {
         self.deletions.commanded(node, command);
+        if let Some(command) = subcommand(command) {
+            self.handovers.commanded(node, command);
+        }
     }
 
     fn look(&mut self, look: &Step<'_>) {
         self.deletions.look(look);
+        self.handovers.look(look);
         // A node can crash before it has saved a claim.
         if look.moment == Moment::Crash {
             for (_, receivers) in self.claims.iter_mut().flatten() {
@@ -169,9 +179,12 @@ impl Condition for ViewsConverge {
                         let owner = node.conf().map.owner(slot);
                         owner.is_some_and(|owner| self.has_missed(*other, owner, slot, recovery))
                     };
-                    let is_explained =
-                        kept.iter().all(|it| conf.is_importing(*it) || is_missed(*it));
-                    let limit = if is_imported { IMPORTING } else { UNANNOUNCED };
+                    let is_abandoned = |slot: &u16| self.handovers.is_abandoned(*slot, recovery);
+                    let is_explained = kept
+                        .iter()
+                        .all(|it| conf.is_importing(*it) || is_missed(*it) || is_abandoned(it));
+                    let cause = if kept.iter().any(is_abandoned) { ABANDONED } else { UNANNOUNCED };
+                    let limit = if is_imported { IMPORTING } else { cause };
                     findings.extend(
                         kept.first().map(|_| wrong("slots").exempt_if(is_explained, limit)),
                     );

@@ -8,6 +8,7 @@ mod deletions;
 mod elections;
 mod evidence;
 mod failures;
+mod handovers;
 mod health;
 mod keys;
 mod recovery;

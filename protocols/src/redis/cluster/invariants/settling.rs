@@ -6,7 +6,7 @@ use sim_engine::{Delivery, Duration, Instant, Invariant, NodeId, Reads, Recovery
 
 use super::Step;
 use super::elections::VOTES_KEPT;
-use super::evidence::header;
+use super::evidence::{files, header};
 use super::recovery::views;
 use super::strangers::Strangers;
 use crate::kit::{RecoveryWatch, too_slow};
@@ -15,6 +15,7 @@ use crate::redis::cluster::facts::ClusterFact::{ElectionWon, EpochCollision, Rep
 use crate::redis::cluster::node::Member;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::slot;
+use crate::redis::message::Message;
 use crate::redis::roles::servers;
 use crate::redis::state::cluster::NodesConf;
 use crate::redis::{RedisConfig, RedisNode};
@@ -98,8 +99,12 @@ pub(super) struct Settled<C> {
     strangers: Strangers,
     /// The last failover or migration of a replica.
     changed_at: Option<Instant>,
-    /// How often each node has won with each epoch.
-    wins: VecMap<(NodeId, u32), u32>,
+    /// Whether each node that has won an epoch has used its votes again.
+    wins: VecMap<(NodeId, u32), bool>,
+    /// The last epoch in which each node has asked for votes.
+    candidacies: Vec<u32>,
+    /// The own `configEpoch` on the disk of each replica.
+    replica_epochs: Vec<Option<u32>>,
     /// For each epoch that a node has taken in a collision, the one that it had before all of them.
     raised: VecMap<(NodeId, u32), u32>,
     /// Why the last recovery was not judged, although its conditions were met.
@@ -112,6 +117,26 @@ impl<C: Condition> Settled<C> {
         self.raised.get(&(node, epoch)).copied().unwrap_or(epoch)
     }
 
+    /// Notes a promotion that keeps the epoch of the last election of its node. A crash can discard
+    /// the fact, and leave the file. `TAKEOVER` would end with the `currentEpoch`.
+    fn read_disk(&mut self, look: &Step<'_>) {
+        for file in files(look) {
+            let epoch = file.config_epoch(look.node);
+            let as_replica = file.master(look.node).map(|_| epoch);
+            let before = std::mem::replace(slot(&mut self.replica_epochs, look.node), as_replica);
+            let won = self.before_collisions(look.node, epoch);
+            if before == Some(epoch)
+                && as_replica.is_none()
+                && file.has_slots(look.node)
+                && epoch < file.current_epoch
+                && self.candidacies.get(look.node.index()) == Some(&won)
+                && let Some(is_reused) = self.wins.get_mut(&(look.node, won))
+            {
+                *is_reused = true;
+            }
+        }
+    }
+
     /// Returns `true` if a master has promoted itself again with the votes of an old epoch, and
     /// another node still names the master that it has replaced. Only that one can correct it.
     fn has_old_winner(&self, recovery: &Recovery<'_, RedisNode>) -> bool {
@@ -121,7 +146,7 @@ impl<C: Condition> Settled<C> {
                 self.wins.get(&(*id, self.before_collisions(*id, node.conf().config_epoch(*id))));
             let slots = node.conf().map.slots(*id);
             let is_disputed = views.values().any(|other| other.conf().map.slots(*id) != slots);
-            node.master().is_none() && wins.is_some_and(|wins| *wins > 1) && is_disputed
+            node.master().is_none() && wins == Some(&true) && is_disputed
         })
     }
 
@@ -147,7 +172,7 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::FACTS.and(Reads::INCARNATIONS)
+        Reads::FACTS.and(Reads::DISKS).and(Reads::INCARNATIONS)
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -155,6 +180,10 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        if let Message::AuthRequest(request) = delivery.message {
+            let last = slot(&mut self.candidacies, delivery.from);
+            *last = request.current_epoch.max(*last);
+        }
         self.epochs.delivered(delivery);
         self.condition.delivered(delivery);
     }
@@ -167,6 +196,7 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
         self.strangers.look(look);
         self.condition.look(look);
+        self.read_disk(look);
         let is_change = |fact: &Fact| {
             matches!(fact, Fact::Cluster(ElectionWon { .. } | ReplicaMigration { .. }))
         };
@@ -176,7 +206,9 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
         for (_, fact) in look.facts() {
             match fact {
                 Fact::Cluster(ElectionWon { epoch, .. }) => {
-                    *self.wins.entry((look.node, *epoch)).or_default() += 1;
+                    let win = (look.node, *epoch);
+                    let is_reused = self.wins.contains_key(&win);
+                    self.wins.insert(win, is_reused);
                 }
                 Fact::Cluster(EpochCollision { old, epoch, .. }) => {
                     let first = self.before_collisions(look.node, *old);

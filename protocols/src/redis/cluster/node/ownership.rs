@@ -98,8 +98,7 @@ impl Member {
             let is_weaker =
                 |old| conf.config_epoch(old) < claim.epoch || self.unclaimed.owner(slot).is_some();
             // An import is left to the administrator, who ends it with `SETSLOT`.
-            !conf.is_importing(slot)
-                && conf.map.owner(slot).is_none_or(|old| old != owner && is_weaker(old))
+            !conf.is_importing(slot) && conf.map.owner(slot).is_none_or(is_weaker)
         });
         let lost = won.within(&self.claim.slots);
         if won.len() > 0 {

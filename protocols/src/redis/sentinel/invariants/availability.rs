@@ -6,7 +6,7 @@ use sim_engine::{
 
 use super::ending::SLACK;
 use super::overlap::{Failovers, OVERLAP, View};
-use super::reverted::Reverted;
+use super::reverted::{OVERRULED, Reverted};
 use super::sentinel;
 use super::silence::{PING_DELAY, Pongs};
 use crate::kit::quorum::majority;
@@ -178,6 +178,9 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         let violation = Violation::new(why, []);
         if is_running && let Some(limit) = self.reverted.limit_of(sentinel.master().node) {
             return Err(violation.exempt_if(true, limit));
+        }
+        if is_demoted && self.lacks_replica && self.reverted.is_overruled(sentinel.master().node) {
+            return Err(violation.exempt_if(true, OVERRULED));
         }
         let address = end.node_list().address(sentinel.master().node);
         if sentinel.master().link.address != address && exclusions.is_some() {

@@ -1,6 +1,6 @@
-//! The promoted servers that a restart has made replicas again.
+//! The promoted servers that have become replicas again.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{Delivery, Instant, Look, Moment, NodeId, Reads};
 
@@ -14,6 +14,8 @@ const REVERTED: &str = "a promoted server restarts as a replica if its CONFIG RE
                         (Redis, sentinel.c, sentinelSendSlaveOf)";
 const LOST: &str = "a promoted server restarts as a replica if its disk has lost the rewritten \
                     configuration (Redis, sentinel.c, sentinelSendSlaveOf)";
+pub(super) const OVERRULED: &str = "the leader of an earlier failover can make a promoted server a \
+                                    replica again (Redis, sentinel.c, sentinelFailoverDetectEnd)";
 
 /// A Sentinel ignores the reply to `CONFIG REWRITE`, and never repeats a promotion. It considers a
 /// master that reports the role of a replica down only 20 s later than a silent one. The replicas
@@ -24,6 +26,16 @@ pub(super) struct Reverted {
     promoted: BTreeMap<NodeId, Promotion>,
     /// Those of them that a fault of the disk has let start as replicas since, and the limit.
     restarted: BTreeMap<NodeId, &'static str>,
+    /// The last promotion by each Sentinel.
+    choices: BTreeMap<NodeId, Choice>,
+    /// The promoted servers that were then told to follow the choice of an earlier failover.
+    overruled: BTreeSet<NodeId>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Choice {
+    server: NodeId,
+    at: Instant,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -55,12 +67,24 @@ impl Reverted {
         let Message::Command { command: Command::Transaction(parts), .. } = delivery.message else {
             return;
         };
-        if let [Command::ReplicaOf(master), ..] = &parts[..] {
-            self.forget(delivery.to);
-            if master.is_none() {
-                let wipes = delivery.node_list().wipes(delivery.to);
-                self.promoted.insert(delivery.to, Promotion { at: delivery.at, wipes });
-            }
+        let [Command::ReplicaOf(master), ..] = &parts[..] else { return };
+        let server = delivery.to;
+        let last_promotion = self.promoted.get(&server).copied();
+        self.forget(server);
+        self.overruled.remove(&server);
+
+        let Some(master) = master else {
+            let wipes = delivery.node_list().wipes(server);
+            self.promoted.insert(server, Promotion { at: delivery.at, wipes });
+            self.choices.insert(delivery.from, Choice { server, at: delivery.at });
+            return;
+        };
+        if let Some(promotion) = last_promotion
+            && let Some(choice) = self.choices.get(&delivery.from)
+            && choice.server == *master
+            && choice.at < promotion.at
+        {
+            self.overruled.insert(server);
         }
     }
 
@@ -76,7 +100,10 @@ impl Reverted {
         for (_, fact) in look.facts() {
             match fact {
                 Fact::Demoted { .. } | Fact::ReplicaOf { .. } => self.forget(look.node),
-                Fact::Promoted { .. } => _ = self.restarted.remove(&look.node),
+                Fact::Promoted { .. } => {
+                    self.restarted.remove(&look.node);
+                    self.overruled.remove(&look.node);
+                }
                 _ => {}
             }
         }
@@ -85,6 +112,11 @@ impl Reverted {
     /// The known limit by which a promoted server is a replica again.
     pub(super) fn limit_of(&self, server: NodeId) -> Option<&'static str> {
         self.restarted.get(&server).copied()
+    }
+
+    /// Returns `true` if the leader of an earlier failover has undone the promotion of the server.
+    pub(super) fn is_overruled(&self, server: NodeId) -> bool {
+        self.overruled.contains(&server)
     }
 
     fn forget(&mut self, server: NodeId) {

@@ -1,5 +1,7 @@
 //! Parses the settings of etcd, and the output of `etcdctl member list`.
 
+use std::collections::BTreeMap;
+
 use partitura::Problem;
 use serde_json::Value;
 
@@ -7,10 +9,24 @@ use super::{Member, View};
 use crate::deployment::{Address, Kind, Settings};
 use crate::read::format::{Format, cells};
 use crate::read::layers::Origin;
-use crate::read::line::{Line, is_among, is_hex, unquoted};
+use crate::read::line::{Line, is_among, is_hex, is_listed, shown, unquoted};
 use crate::read::notes::Notes;
 use crate::read::sections::Section;
 use crate::read::{address, options};
+
+/// Flags, variables and keys that change no result. Those of TLS are not judged.
+const HARMLESS: &str = "data-dir wal-dir max-* quota-backend-bytes backend-* auto-compaction-* \
+    snapshot-catchup-entries grpc-keepalive-* enable-* log* debug metrics listen-metrics-urls \
+    listen-client-http-urls cors host-whitelist auth-token* bcrypt-cost warning-* socket-reuse-* \
+    experimental-* feature-gates v2-deprecation discovery-* proxy-* cert-file key-file ca-file \
+    trusted-ca-file client-* peer-* auto-tls cipher-suites tls-* self-signed-cert-validity \
+    unsupported-arch opts ver version root-password* snapshots-dir on-k8s";
+
+/// A setting whose value is a list of URLs.
+struct Urls<'a> {
+    at: Line<'a>,
+    addresses: Vec<Address>,
+}
 
 pub(super) fn views<'a>(
     sections: &[Section<'a>],
@@ -29,9 +45,9 @@ pub(super) fn views<'a>(
 }
 
 fn configuration<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<View<'a>, Problem> {
-    let mut view = View { at: section.start(), ..View::default() };
+    let mut view = View { at: section.start(), service: section.host, ..View::default() };
     let mut settings = Settings::new();
-    let mut local_listener = None;
+    let mut urls = BTreeMap::new();
     for &at in &section.lines {
         let Some((flag, value)) = at.text.split_once('=') else { continue };
         let value = unquoted(value);
@@ -44,18 +60,24 @@ fn configuration<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<View<'a
             "initial-cluster" => read_initial_cluster(&mut view, at, value)?,
             "initial-cluster-state" => view.has_joined = value == "existing",
             "discovery" | "discovery-srv" => view.has_peers = true,
-            "listen-peer-urls" => {
-                let is_local = |url: &str| first_url(at, url).is_ok_and(|peer| peer.is_loopback());
-                local_listener = value.split(',').all(is_local).then_some(at);
+            "initial-cluster-token" => view.token = Some(at),
+            "listen-peer-urls"
+            | "listen-client-urls"
+            | "initial-advertise-peer-urls"
+            | "advertise-client-urls" => {
+                let all = value.trim_end_matches(',').split(',').map(|url| first_url(at, url));
+                let addresses = all.collect::<Result<Vec<Address>, Problem>>()?;
+                urls.insert(flag, Urls { at, addresses });
             }
-            "advertise-client-urls" => {
-                let client = first_url(at, value)?;
-                view.client_port = Some(client.port);
-                view.host = Some(client.host).filter(|host| !address::is_wildcard(host));
-            }
-            _ => {
+            "proxy" if value == "off" => {}
+            _ if options::is_relevant(Kind::Etcd, flag) => {
                 options::note_unmodeled(Kind::Etcd, flag, value, notes);
                 options::store(Kind::Etcd, at, flag, value, &mut settings)?;
+            }
+            _ if is_listed(flag, HARMLESS) => {}
+            _ => {
+                let what = format!("the audit does not know the setting `{}` of etcd", shown(flag));
+                return Err(at.problem(what, "correct its name, or remove it"));
             }
         }
     }
@@ -65,16 +87,97 @@ fn configuration<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<View<'a
     {
         return Err(first.at.invalid("`initial-cluster` must list the `name` of its own file"));
     }
-    if let Some(at) = local_listener
-        && view.members.len() > 1
-        && view.members.iter().any(|member| !member.peer.is_loopback())
-    {
-        let what = "the other members cannot reach the loopback in `listen-peer-urls`";
-        return Err(at.problem(what, "listen on the address of the host, or on 0.0.0.0"));
-    }
-    view.host = section.host.map(str::to_owned).or(view.host.take());
+    check_timeouts(view.at, &settings)?;
+    check_own_entry(&view, urls.get("initial-advertise-peer-urls"))?;
+    check_listeners(&view, &urls, "listen-peer-urls", "initial-advertise-peer-urls")?;
+    check_listeners(&view, &urls, "listen-client-urls", "advertise-client-urls")?;
+    let client = urls.get("advertise-client-urls").and_then(|urls| urls.addresses.first());
+    let advertised = client.map(|url| url.host.as_str()).filter(|host| !address::is_wildcard(host));
+    view.client_port = client.map(|url| url.port);
+    view.host = section.host.or(advertised).map(str::to_owned);
     view.settings = Some(settings);
+    if view.has_joined {
+        view.token = None;
+    }
     Ok(view)
+}
+
+/// `Config.Validate`.
+fn check_timeouts(at: Line<'_>, settings: &Settings) -> Result<(), Problem> {
+    let millis = |name: &str| settings.get(name).and_then(|value| value.parse::<u64>().ok());
+    let heartbeat = millis("heartbeat-interval").unwrap_or(100);
+    let election = millis("election-timeout").unwrap_or(1_000);
+    if (heartbeat.saturating_mul(5)..=50_000).contains(&election) {
+        return Ok(());
+    }
+    let what = "`election-timeout` must be between 5 times `heartbeat-interval` and 50000";
+    Err(at.problem(what, "correct one of them; etcd does not start otherwise"))
+}
+
+/// `VerifyBootstrap`.
+fn check_own_entry(view: &View<'_>, advertised: Option<&Urls<'_>>) -> Result<(), Problem> {
+    let own = view.name.as_ref().and_then(|name| view.member(name));
+    let Some((own, advertised)) = own.zip(advertised) else { return Ok(()) };
+    let is_own = |url: &Address| {
+        let is_local = url.is_loopback() && own.peer.is_loopback();
+        url.port == own.peer.port && (url.host == own.peer.host || is_local)
+    };
+    if view.members.len() == 1 || advertised.addresses.iter().any(is_own) {
+        return Ok(());
+    }
+    let what = "`initial-advertise-peer-urls` must be the member's own entry in `initial-cluster`";
+    Err(advertised.at.problem(what, &format!("advertise {}", own.peer)))
+}
+
+/// A member must listen where it advertises. A setting that the files lack is not judged.
+fn check_listeners(
+    view: &View<'_>,
+    urls: &BTreeMap<&str, Urls<'_>>,
+    listen: &str,
+    advertise: &str,
+) -> Result<(), Problem> {
+    let Some(Urls { at, addresses: listeners }) = urls.get(listen) else { return Ok(()) };
+    let hint = format!("set `{listen}` to 0.0.0.0, with the port of `{advertise}`");
+    if listeners.iter().any(|url| !address::is_ip(&url.host) && url.host != "localhost") {
+        return Err(at.problem(format!("etcd does not start with a name in `{listen}`"), &hint));
+    }
+    if view.members.len() < 2 || view.members.iter().all(|member| member.peer.is_loopback()) {
+        return Ok(());
+    }
+    let advertised = urls.get(advertise).into_iter().flat_map(|urls| &urls.addresses);
+    let mut public = advertised.filter(|url| !url.is_loopback());
+    // Clients can be on the host of a member, but not in its container.
+    let is_needed = listen == "listen-peer-urls" || view.service.is_some();
+    if is_needed && listeners.iter().all(Address::is_loopback) {
+        let what = format!("`{listen}` is unset or only loopback, which no other host reaches");
+        return Err(at.problem(what, &hint));
+    }
+    // Under another name than its own, a container can have a published port.
+    let direct = public.find(|url| view.service.is_none_or(|service| service == url.host));
+    let Some(direct) = direct else { return Ok(()) };
+    let serves = |url: &Address| {
+        let can_be_same = url.host == direct.host || !address::is_ip(&direct.host);
+        let has_host = address::is_wildcard(&url.host) || (can_be_same && !url.is_loopback());
+        has_host && url.port == direct.port
+    };
+    if listeners.iter().any(serves) {
+        return Ok(());
+    }
+    Err(at.problem(format!("`{listen}` lacks {direct}, which `{advertise}` names"), &hint))
+}
+
+/// Members with different tokens form different clusters. A member list shows that one has formed.
+pub(super) fn check_tokens(views: &[View<'_>]) -> Result<(), Problem> {
+    let has_formed = views.iter().any(|view| view.origin == Origin::Running);
+    let mut tokens = views.iter().filter_map(|view| view.token);
+    if !has_formed
+        && let Some(first) = tokens.next()
+        && let Some(other) = tokens.find(|other| other.text != first.text)
+    {
+        let what = format!("`initial-cluster-token` differs from {}:{}", first.path, first.number);
+        return Err(other.problem(what, "give all members the same token"));
+    }
+    Ok(())
 }
 
 fn read_initial_cluster<'a>(view: &mut View<'a>, at: Line<'a>, value: &str) -> Result<(), Problem> {

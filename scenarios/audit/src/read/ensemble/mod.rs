@@ -29,6 +29,8 @@ struct View<'a> {
     /// The Compose service that runs with it.
     service: Option<&'a str>,
     client_port: Option<u16>,
+    /// The line with `initial-cluster-token`, unless the member joins a running cluster.
+    token: Option<Line<'a>>,
     /// `None` for a mere list of members.
     settings: Option<Settings>,
     is_observer: bool,
@@ -124,7 +126,8 @@ pub(super) fn systems<'a>(
     ] {
         for mut ensemble in ensembles(kind, views, notes)? {
             ensemble.iter_mut().for_each(attribute);
-            check_names(&ensemble)?;
+            check_names(kind, &ensemble)?;
+            etcd::check_tokens(&ensemble)?;
             let Some(list) = agreed_list(kind, &ensemble, notes)? else { continue };
             // kubeadm gives each member a list that ends with itself.
             let can_have_grown = list.has_joined || (list.members.len() == 1 && list.has_peers);
@@ -169,21 +172,16 @@ fn ensembles<'a>(
             };
             return Err(view.at.problem("no file lists the members of this ensemble", hint));
         }
+        // A container runs its configuration, so that is neither a sample nor a copy.
+        if let Some(service) = view.service
+            && !view.has_peers
+            && !ensembles.is_empty()
+        {
+            let what =
+                format!("`{service}` has no list of servers, and runs apart from the others");
+            return Err(view.at.problem(what, "give each server the same list of all servers"));
+        }
         if has_lists && !view.has_peers && kind == Kind::ZooKeeper {
-            // A container runs its configuration, so that is no sample.
-            if let Some(service) = view.service
-                && let Some(member) = ensembles
-                    .iter()
-                    .flatten()
-                    .flat_map(|other| &other.members)
-                    .find(|member| member.peer.host == service)
-            {
-                let what = format!(
-                    "`{service}` has no list of servers, but the others count it as server {}",
-                    member.name
-                );
-                return Err(view.at.problem(what, "it would run alone; give it the same list"));
-            }
             notes.assume("Beside an ensemble, a zoo.cfg without servers is taken for a sample.");
             continue;
         }
@@ -221,14 +219,30 @@ fn attribute(view: &mut View<'_>) {
     view.name = only(on_host.map(|member| member.name.clone()));
 }
 
-/// Of two processes with one id, only one can join.
-fn check_names(views: &[View<'_>]) -> Result<(), Problem> {
+/// A process joins only under the id that the list has for its address.
+fn check_names(kind: Kind, views: &[View<'_>]) -> Result<(), Problem> {
+    let hint = if kind == Kind::Etcd {
+        "give each member the `name` that `initial-cluster` has for it"
+    } else {
+        "give each server its id of the list, in `myid`, `ZOO_MY_ID` or `ZOO_SERVER_ID`"
+    };
     let mut hosts = BTreeMap::new();
     for view in views.iter().filter(|view| view.origin == Origin::File && view.members.len() > 1) {
         let Some((name, host)) = view.name.as_ref().zip(view.own_host()) else { continue };
         if let Some(other) = hosts.insert(name, host).filter(|other| *other != host) {
             let what = format!("the members on {other} and {host} have the same id or name");
-            return Err(view.at.problem(what, "give each the id or name that the list has for it"));
+            return Err(view.at.problem(what, hint));
+        }
+        let Some(own) = view.member(name) else {
+            return Err(view.at.problem(format!("the list lacks the id of {host}"), hint));
+        };
+        let is_of_other = own.peer.host != host
+            && views.iter().any(|other| other.service == Some(own.peer.host.as_str()));
+        // In a container, `0.0.0.0` marks its own entry.
+        let mut unbound = view.members.iter().filter(|member| is_wildcard(&member.peer.host));
+        if view.service.is_some() && (is_of_other || unbound.any(|member| member.name != *name)) {
+            let what = format!("the id or name of {host} is that of another member in this list");
+            return Err(own.at.problem(what, hint));
         }
     }
     Ok(())

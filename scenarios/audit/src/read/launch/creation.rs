@@ -83,6 +83,6 @@ impl Creation {
                 "",
             ));
         }
-        Draft { format: Format::Nodes, path: self.at.path.clone(), host: None, lines }
+        Draft::new(Format::Nodes, &self.at.path, lines)
     }
 }

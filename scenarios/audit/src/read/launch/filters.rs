@@ -2,95 +2,83 @@
 
 use partitura::Problem;
 
-use super::machine::Machine;
+use super::machine::{Machine, UNLISTED};
 use super::script::UNKNOWN;
 use super::snippet::{Snippet, joined};
-use super::store::Store;
 use crate::read::line::is_among;
 
-pub(super) fn echo(arguments: &[Snippet]) -> Vec<Snippet> {
-    let options = arguments.iter().take_while(|word| is_among(&word.text, "-e -n")).count();
-    let text = joined(&arguments[options..], " ");
-    text.with(text.text.replace("\\n", "\n")).lines()
+/// Follows a last line that has no line break, and that further text would continue.
+pub(super) const UNENDED: &str = "\n";
+
+/// Options and backslashes are unknown: `sh` differs between images, and bash from both.
+pub(super) fn echo(at: &Snippet, arguments: &[Snippet]) -> Vec<Snippet> {
+    let text = joined(arguments, " ").text;
+    let is_plain = !text.starts_with('-') && !text.contains('\\');
+    at.with(if is_plain { text + "\n" } else { UNKNOWN.to_owned() }).lines()
 }
 
+/// Follows a pattern with `%s` and `\n`.
 pub(super) fn printf(
-    store: &mut Store<'_>,
+    machine: &mut Machine<'_, '_>,
+    at: &Snippet,
     arguments: &[Snippet],
 ) -> Result<Vec<Snippet>, Problem> {
-    let Some((pattern, values)) = arguments.split_first() else { return Ok(Vec::new()) };
-    let unescaped = pattern.text.replace("\\n", "\n").replace("%d", "%s");
-    let mut values = values.iter().peekable();
+    let mut values = arguments.iter().map(|word| word.text.as_str()).peekable();
+    let pattern = values.next().unwrap_or_default().replace("\\n", "\n");
+    if pattern.starts_with('-') || pattern.replace("%s", "").contains(['%', '\\']) {
+        machine.refuse(at, UNLISTED);
+    }
     let mut text = String::new();
     // The pattern is repeated until no value is left.
     loop {
-        store.spend(pattern, unescaped.len())?;
-        for (index, piece) in unescaped.split("%s").enumerate() {
-            if index > 0
-                && let Some(value) = values.next()
-            {
-                text.push_str(&value.text);
-            }
-            text.push_str(piece);
+        machine.store.spend(at, pattern.len())?;
+        for (index, piece) in pattern.split("%s").enumerate() {
+            text.extend([if index > 0 { values.next().unwrap_or_default() } else { "" }, piece]);
         }
-        if values.peek().is_none() || !unescaped.contains("%s") {
-            return Ok(pattern.with(text).lines());
+        if values.peek().is_none() || !pattern.contains("%s") {
+            let end = (!text.ends_with('\n')).then(|| at.with(UNENDED));
+            return Ok(at.with(text).lines().into_iter().chain(end).collect());
         }
     }
 }
 
-/// Follows `s/TEXT/TEXT/`. The result of any other expression is unknown.
+/// Follows `sed [-i] [-e] s/TEXT/TEXT/[g] [-e …] FILE`.
 pub(super) fn sed(
     machine: &mut Machine<'_, '_>,
-    program: &Snippet,
-    arguments: &[Snippet],
-    input: Vec<Snippet>,
+    options: &[Snippet],
+    path: &Snippet,
 ) -> Result<Vec<Snippet>, Problem> {
-    let mut expressions = Vec::new();
-    let mut file = None;
-    let mut follows_option = false;
-    for word in arguments {
-        if !word.text.starts_with('-') {
-            if follows_option || expressions.is_empty() {
-                expressions.extend(word.text.split(';').map(str::trim));
-            } else {
-                file = Some(word);
+    let mut lines = machine.content(path)?;
+    let expressions = options.iter().filter(|word| !is_among(&word.text, "-i -e"));
+    for expression in expressions.flat_map(|word| word.text.split(';')) {
+        for line in lines.iter_mut().filter(|line| !line.text.contains(UNKNOWN)) {
+            match substituted(expression.trim(), &line.text) {
+                Some(text) => line.text = text,
+                None => machine.refuse(path, "the audit follows `sed` only for `s/TEXT/TEXT/`"),
             }
-        }
-        follows_option = word.text == "-e";
-    }
-    let mut lines = match file {
-        Some(path) => machine.content(path)?,
-        None => input,
-    };
-    for expression in expressions.into_iter().filter(|expression| !expression.is_empty()) {
-        let Some((old, new, count)) = substitution(expression) else {
-            lines.push(program.with(UNKNOWN));
-            continue;
-        };
-        for line in &mut lines {
-            let growth = line.text.matches(&old).count().saturating_mul(new.len());
-            machine.store.spend(program, growth.saturating_add(line.text.len() + 1))?;
-            line.text = line.text.replacen(&old, &new, count);
+            machine.store.spend(path, expression.len() + line.text.len() + 1)?;
         }
     }
-    if let Some(path) = file
-        && arguments.iter().any(|word| word.text.starts_with("-i"))
-    {
-        machine.write(path, std::mem::take(&mut lines));
+    if options.iter().any(|word| word.text == "-i") {
+        machine.save(path, false, std::mem::take(&mut lines))?;
     }
     Ok(lines)
 }
 
-/// The old text, the new text, and how often it is replaced in a line.
-fn substitution(expression: &str) -> Option<(String, String, usize)> {
+/// The line after a substitution, if both of its texts are plain.
+fn substituted(expression: &str, line: &str) -> Option<String> {
     let mut letters = expression.strip_prefix('s')?.chars();
-    let separator = letters.next()?;
+    let separator = letters.next().filter(|&letter| "/|#@,".contains(letter))?;
     let parts: Vec<&str> = letters.as_str().split(separator).collect();
     let &[old, new, flags @ ("" | "g")] = parts.as_slice() else { return None };
-    let is_pattern =
-        old.is_empty() || old.ends_with('$') || old.contains(['^', '*', '[', '(', '+']);
+    let old = old.replace("\\.", ".").replace("\\$", "$");
+    let is_letter = |letter: char| letter.is_alphanumeric() || " _-:/.,=#%@<>{}$".contains(letter);
+    let is_plain = old.chars().all(is_letter) && !old.ends_with('$');
+    let is_short = (1..=256).contains(&old.len()) && new.len() <= 4096 && line.len() <= 4096;
+    // A dot is plain if it stands for a dot wherever the pattern matches.
+    let fits = |(own, other): (u8, &u8)| own == b'.' || own == *other;
+    let is_wider = |part: &[u8]| part != old.as_bytes() && old.bytes().zip(part).all(fits);
+    let is_exact = is_plain && is_short && !line.as_bytes().windows(old.len()).any(is_wider);
     let count = if flags.is_empty() { 1 } else { usize::MAX };
-    (!is_pattern && !new.contains(['&', '\\']))
-        .then(|| (old.replace('\\', ""), new.to_owned(), count))
+    (is_exact && !new.contains(['&', '\\', '\n'])).then(|| line.replacen(&old, new, count))
 }

@@ -7,11 +7,14 @@ use partitura::Problem;
 
 use super::Draft;
 use super::creation::Creation;
+use super::filters::UNENDED;
 use super::images::Image;
 use super::script::UNKNOWN;
+use super::shell::Shell;
 use super::snippet::Snippet;
 use super::store::{Store, cleaned};
 use super::variables::Variables;
+use crate::read::paths::ending;
 
 /// A file or a folder of the input that a container has under another path.
 struct Mount {
@@ -34,6 +37,9 @@ pub(super) struct Machine<'s, 'a> {
     pub(super) depth: usize,
     /// Whether the current command may not run, because of a condition that no file decides.
     pub(super) is_unsure: bool,
+    pub(super) shell: Shell,
+    /// The first thing that was not understood. It is an error only where a server starts.
+    pub(super) refusal: Option<Problem>,
     pub(super) has_started: bool,
     /// Whether a client has run, as in a service that only sets others up.
     pub(super) has_client: bool,
@@ -52,6 +58,8 @@ impl<'s, 'a> Machine<'s, 'a> {
             written: BTreeMap::new(),
             depth: 0,
             is_unsure: false,
+            shell: Shell::default(),
+            refusal: None,
             has_started: false,
             has_client: false,
             drafts: Vec::new(),
@@ -90,10 +98,10 @@ impl<'s, 'a> Machine<'s, 'a> {
 
     /// The path of a file with this name in a folder `conf`, if the file or the folder is mounted.
     pub(super) fn in_conf_folder(&self, name: &str) -> Option<String> {
-        let ending = Path::new("conf").join(name);
+        let suffix = Path::new("conf").join(name);
         let mut paths =
             self.mounts.iter().flat_map(|mount| [mount.target.clone(), mount.target.join(name)]);
-        paths.find(|path| path.ends_with(&ending)).map(|path| path.to_string_lossy().into_owned())
+        paths.find(|path| path.ends_with(&suffix)).map(|path| path.to_string_lossy().into_owned())
     }
 
     pub(super) fn read(&mut self, path: &Snippet) -> Result<Option<Vec<Snippet>>, Problem> {
@@ -117,16 +125,40 @@ impl<'s, 'a> Machine<'s, 'a> {
         Ok(None)
     }
 
-    /// The lines of a file, or a line that stands for them.
-    pub(super) fn content(&mut self, path: &Snippet) -> Result<Vec<Snippet>, Problem> {
-        Ok(self.read(path)?.unwrap_or_else(|| vec![path.with(UNKNOWN)]))
+    pub(super) fn refuse(&mut self, at: &Snippet, what: &str) {
+        self.refusal.get_or_insert_with(|| at.problem(what, COPY_OUT));
     }
 
-    pub(super) fn write(&mut self, path: &Snippet, mut lines: Vec<Snippet>) {
-        if self.is_unsure {
-            lines.push(path.with(UNKNOWN));
+    pub(super) fn content(&mut self, path: &Snippet) -> Result<Vec<Snippet>, Problem> {
+        let lines = self.read(path)?;
+        if lines.is_none() {
+            self.refuse(path, "this command uses a file that is not among the files");
         }
+        Ok(lines.unwrap_or_default())
+    }
+
+    pub(super) fn write(&mut self, path: &Snippet, lines: Vec<Snippet>) {
         self.written.insert(self.resolve(&path.text), lines);
+    }
+
+    /// Writes a file as a command of a script does.
+    pub(super) fn save(
+        &mut self,
+        path: &Snippet,
+        is_appended: bool,
+        lines: Vec<Snippet>,
+    ) -> Result<(), Problem> {
+        let is_read_only = self.read_only_mount(&path.text).is_some();
+        if self.is_unsure || is_read_only || path.text.contains("${") {
+            self.refuse(path, "the files do not show whether this command writes its file");
+        }
+        // The official image of Redis has no configuration. Any other file can be in an image.
+        let is_conf = ending(&path.text) == "conf";
+        let is_absent = self.image.is_none_or(|image| image == Image::Redis && is_conf);
+        let is_new = !is_appended || (is_absent && self.read(path)?.is_none());
+        let earlier = if is_new { Vec::new() } else { self.content(path)? };
+        self.write(path, earlier.into_iter().chain(lines).collect());
+        Ok(())
     }
 
     /// The lines of a configuration without its comments, if the file exists.
@@ -135,7 +167,8 @@ impl<'s, 'a> Machine<'s, 'a> {
         path: &Snippet,
     ) -> Result<Option<Vec<Snippet>>, Problem> {
         let Some(mut lines) = self.read(path)? else { return Ok(None) };
-        if let Some(unknown) = lines.iter().find(|line| line.text == UNKNOWN) {
+        let continued = lines.iter().rev().skip(1).find(|line| line.text == UNENDED);
+        if let Some(unknown) = lines.iter().find(|line| line.text.contains(UNKNOWN)).or(continued) {
             let what = "the files do not show what this command writes into the configuration";
             return Err(unknown.problem(what, COPY_OUT));
         }
@@ -144,5 +177,6 @@ impl<'s, 'a> Machine<'s, 'a> {
     }
 }
 
+pub(super) const UNLISTED: &str = "the audit does not know what this command writes or changes";
 pub(super) const COPY_OUT: &str = "give the configuration of each running process, as \
     `docker compose exec SERVICE cat FILE` prints it";

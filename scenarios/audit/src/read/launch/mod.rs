@@ -2,8 +2,10 @@
 //!
 //! Each becomes the lines of an ordinary configuration, which keep the place of their source.
 
+mod bitnami;
 mod compose;
 mod creation;
+mod etcd;
 mod filters;
 mod images;
 mod machine;
@@ -17,6 +19,7 @@ mod systemd;
 mod tests;
 mod variables;
 mod yaml;
+mod zookeeper;
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -34,7 +37,7 @@ use super::line::is_among;
 use super::options::canonical;
 use super::paths::{ending, file_name, folder};
 use super::sections::Section;
-use super::several;
+use super::several::{self, Refusal};
 use super::skipped::Reason;
 use crate::deployment::Version;
 
@@ -45,9 +48,27 @@ pub(super) struct Draft {
     path: String,
     host: Option<String>,
     lines: Vec<Snippet>,
+    /// The path of the file that a Sentinel keeps its state in.
+    rewritten: Option<String>,
 }
 
 impl Draft {
+    fn new(format: Format, path: &str, lines: Vec<Snippet>) -> Self {
+        Self { format, path: path.to_owned(), host: None, lines, rewritten: None }
+    }
+
+    /// The last line that gives a setting a value, with that value.
+    fn setting(&self, name: &str) -> Option<(&Snippet, &str)> {
+        self.lines.iter().rev().find_map(|line| {
+            let (key, value) = line.line().property()?;
+            (key.eq_ignore_ascii_case(name) && !value.is_empty()).then_some((line, value))
+        })
+    }
+
+    fn value(&self, name: &str) -> Option<&str> {
+        self.setting(name).map(|(_, value)| value)
+    }
+
     pub(super) fn section(&self) -> Section<'_> {
         let lines = self.lines.iter().map(Snippet::line).collect();
         let host = self.host.as_deref();
@@ -82,12 +103,17 @@ pub(super) struct Launches {
     pub(super) aliases: BTreeSet<String>,
     /// The version of Redis that the images of a Compose file have, with its path.
     pub(super) versions: Vec<(String, Version)>,
+    /// The services beside the containers that run no server.
+    pub(super) not_judged: BTreeSet<String>,
+    /// Whether the containers are on a bridge network, which exists on one machine.
+    pub(super) share_machine: bool,
+    pub(super) warnings: BTreeSet<String>,
     pub(super) assumed: Vec<&'static str>,
     /// The clause and the cure of each condition.
     pub(super) provisos: Vec<(String, &'static str)>,
 }
 
-pub(super) fn read(sections: &[Section<'_>], inputs: &[Input]) -> Result<Launches, Problem> {
+pub(super) fn read(sections: &[Section<'_>], inputs: &[Input]) -> Result<Launches, Refusal> {
     let of_format =
         |format: Format| sections.iter().filter(move |section| section.format == format);
     let mut store = Store::new(inputs);
@@ -146,7 +172,7 @@ pub(super) fn read(sections: &[Section<'_>], inputs: &[Input]) -> Result<Launche
     Ok(launches)
 }
 
-fn add_projects(projects: Vec<Project>, launches: &mut Launches) -> Result<(), Problem> {
+fn add_projects(projects: Vec<Project>, launches: &mut Launches) -> Result<(), Refusal> {
     let groups = compose::groups(projects);
     if groups.len() > 1 {
         // A Compose file that is given by name reaches only its own folder.
@@ -245,8 +271,8 @@ fn documents(section: &Section<'_>, inputs: &[Input]) -> Result<Vec<Node>, Probl
 
 /// The configuration file of etcd, or the manifest of a pod that runs it, as kubeadm writes one.
 fn of_document(document: &Node, store: &mut Store<'_>) -> Result<Vec<Draft>, Problem> {
-    let own = programs::of_yaml(document);
-    if programs::is_telling(&own) {
+    let own = etcd::of_yaml(document);
+    if etcd::is_telling(&own) {
         return Ok(vec![own]);
     }
     let is_pod = document.text("kind").is_some_and(|kind| kind.text == "Pod");

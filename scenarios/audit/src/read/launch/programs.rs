@@ -1,16 +1,17 @@
-//! Turns the arguments and the variables of Redis and etcd into lines of a configuration.
+//! Recognizes the programs of servers, and turns the arguments of Redis into a configuration.
 
 use partitura::Problem;
 
 use super::machine::{COPY_OUT, Machine};
-use super::script::UNKNOWN;
 use super::snippet::{Snippet, joined};
-use super::variables::is_variable;
-use super::yaml::{self, Node};
-use super::{Draft, images};
-use crate::read::format::{self, Format, REDIS_PROGRAMS, is_etcd_flag};
+use super::{Draft, etcd, zookeeper};
+use crate::read::format::{self, Format, REDIS_PROGRAMS};
 use crate::read::line::is_among;
 use crate::read::paths::file_name;
+
+/// Commands of clients after which the servers differ from their files.
+const CHANGES: &str = "replicaof,slaveof,config set,sentinel set,sentinel monitor,sentinel remove,\
+    cluster meet,cluster replicate,add-node,member add,member remove";
 
 /// Reads the configuration of a server. Returns whether the program is one.
 pub(super) fn start(
@@ -19,12 +20,10 @@ pub(super) fn start(
     arguments: &[Snippet],
 ) -> Result<bool, Problem> {
     let name = file_name(&program.text);
-    let has_etcd_flags =
-        arguments.iter().filter_map(|word| flag(&word.text)).any(|(flag, _)| is_etcd_flag(flag));
     let is_redis = is_among(name, REDIS_PROGRAMS);
-    let is_zookeeper = is_among(name, "zkServer.sh") && machine.image.is_some();
-    let is_etcd = name == "etcd" || (has_etcd_flags && !is_among(name, "etcdctl etcdutl"));
-    if !is_redis && !is_zookeeper && !is_etcd {
+    let is_zookeeper = name == "zkServer.sh" && machine.image.is_some();
+    if !is_redis && !is_zookeeper && name != "etcd" {
+        check_other(machine, program, arguments)?;
         return Ok(false);
     }
     if machine.is_unsure {
@@ -36,24 +35,30 @@ pub(super) fn start(
         let defaults = machine.image.map(|_| program.with("protected-mode no"));
         redis(machine, program, defaults.into_iter().collect(), arguments)?;
     } else if is_zookeeper {
-        images::zookeeper(machine, program)?;
-    } else if name == "etcd" {
-        etcd(machine, program, arguments)?;
+        zookeeper::start(machine, program, arguments)?;
     } else {
-        let (own, passed) = arguments.split_at(wrapped_start(arguments));
-        machine.variables.assign(own);
-        etcd(machine, program, passed)?;
+        etcd::start(machine, program, arguments)?;
     }
     Ok(true)
 }
 
-/// Where the arguments of etcd begin among those of a wrapper such as `docker run`.
-fn wrapped_start(words: &[Snippet]) -> usize {
-    let is_program = |pair: &[Snippet]| {
-        let is_value = pair[0].text.starts_with('-') && !pair[0].text.contains('=');
-        !is_value && file_name(&pair[1].text).split(':').next() == Some("etcd")
-    };
-    words.windows(2).rposition(is_program).map_or(0, |index| index + 2)
+/// Refuses a client that changes the servers, and a wrapper of etcd such as `docker run`.
+fn check_other(
+    machine: &Machine<'_, '_>,
+    program: &Snippet,
+    arguments: &[Snippet],
+) -> Result<(), Problem> {
+    let is_client = is_among(file_name(&program.text), "redis-cli valkey-cli etcdctl etcdutl");
+    let text = joined(arguments, " ").text.to_ascii_lowercase();
+    let is_in_container = machine.image.is_some();
+    if is_client && is_in_container && CHANGES.split(',').any(|change| text.contains(change)) {
+        return Err(program.problem("this command changes the servers while they run", COPY_OUT));
+    }
+    if !is_client && !is_in_container && etcd::has_own_flag(arguments) {
+        let what = "the audit does not know the program that starts etcd here";
+        return Err(program.problem(what, "give the command of etcd itself"));
+    }
+    Ok(())
 }
 
 /// `redis-server [FILE] [--directive value ...]`, after the lines that the image sets.
@@ -93,7 +98,8 @@ pub(super) fn redis(
     }
     lines.extend(options);
     let lines = with_includes(machine, lines)?;
-    let draft = Draft { format: Format::Conf, path, host: None, lines };
+    let rewritten = file.filter(|_| is_sentinel).map(|file| file.text.clone());
+    let draft = Draft { rewritten, ..Draft::new(Format::Conf, &path, lines) };
     if is_sentinel && !draft.has("sentinel") {
         return Err(program.problem("no file names the master of this Sentinel", COPY_OUT));
     }
@@ -108,12 +114,12 @@ fn check_literal(line: &Snippet) -> Result<(), Problem> {
     let has_password = words.iter().take(2).any(|word| is_among(word, names));
     if has_password && words.last().is_some_and(|word| word.starts_with("${")) {
         let what = "nothing expands the variable in this line: Redis reads the file as it is";
-        return Err(line.problem(what, "fill it in before the start, as `envsubst` does"));
+        return Err(line.problem(what, "fill it in before the start, as `sed` does"));
     }
     Ok(())
 }
 
-fn missing(file: &Snippet) -> Problem {
+pub(super) fn missing(file: &Snippet) -> Problem {
     let hint = "give the folder with that file; for a file of the image, mount a copy of it";
     file.problem("the configuration that this command names is not among the files", hint)
 }
@@ -161,75 +167,4 @@ fn with_includes(
         }
     }
     Ok(lines)
-}
-
-/// The name of a flag with one dash or two, and the value after its `=`.
-fn flag(word: &str) -> Option<(&str, Option<&str>)> {
-    let flag = word.trim().strip_prefix('-')?.trim_start_matches('-');
-    Some(flag.split_once(['=', ' ']).map_or((flag, None), |(name, value)| (name, Some(value))))
-}
-
-pub(super) fn etcd(
-    machine: &mut Machine<'_, '_>,
-    program: &Snippet,
-    arguments: &[Snippet],
-) -> Result<(), Problem> {
-    let mut lines = Vec::new();
-    for (name, value) in &machine.variables.0 {
-        if let Some(name) = name.strip_prefix("ETCD_") {
-            let name = name.to_ascii_lowercase().replace('_', "-");
-            lines.push(value.with(format!("{name}={}", value.text)));
-        }
-    }
-    let mut words = arguments.iter().filter(|word| !word.text.trim().is_empty()).peekable();
-    while let Some(word) = words.next() {
-        let Some((name, value)) = flag(&word.text) else {
-            // Units have a variable for further flags, which is mostly unset.
-            if is_variable(&word.text) && word.text != UNKNOWN {
-                continue;
-            }
-            return Err(word.line().invalid("each argument of etcd must be a flag or its value"));
-        };
-        let next = words.next_if(|next| value.is_none() && flag(&next.text).is_none());
-        let value = value.or(next.map(|next| next.text.as_str())).unwrap_or("true");
-        lines.push(word.with(format!("{name}={value}")));
-    }
-    machine.store.spend_on(&lines)?;
-    // With a file, etcd ignores all flags and variables.
-    let file = lines
-        .iter()
-        .rev()
-        .find_map(|line| Some(line.with(line.text.strip_prefix("config-file=")?)));
-    let draft = match file.filter(|file| !file.text.is_empty()) {
-        Some(_) if machine.image.is_none() => return Ok(()),
-        Some(file) => {
-            let source = joined(&machine.read(&file)?.ok_or_else(|| missing(&file))?, "\n");
-            of_yaml(&yaml::documents(&source)?.pop().ok_or_else(|| missing(&file))?)
-        }
-        None => Draft { format: Format::EtcdConf, path: program.path.clone(), host: None, lines },
-    };
-    if draft.lines.is_empty() && machine.image.is_some() {
-        machine.drafts.push(Draft { lines: vec![program.with("name=default")], ..draft });
-    } else if machine.image.is_some() || is_telling(&draft) {
-        machine.drafts.push(draft);
-    }
-    Ok(())
-}
-
-/// The configuration file of etcd.
-pub(super) fn of_yaml(document: &Node) -> Draft {
-    let line = |(name, value): (&String, &Node)| {
-        // `{{ name }}` is a map in YAML.
-        let is_collection = !value.entries.is_empty() || !value.items.is_empty();
-        value.at.with(format!("{name}={}", if is_collection { "{{}}" } else { &value.at.text }))
-    };
-    let mut lines: Vec<Snippet> = document.entries.iter().map(line).collect();
-    lines.sort_by_key(|line| line.number);
-    Draft { format: Format::EtcdConf, path: document.at.path.clone(), host: None, lines }
-}
-
-/// Whether a draft has a setting that only etcd has.
-pub(super) fn is_telling(draft: &Draft) -> bool {
-    let mut settings = draft.lines.iter().filter_map(|line| line.text.split_once('='));
-    settings.any(|(name, _)| is_etcd_flag(name))
 }

@@ -1,216 +1,162 @@
 //! Follows the commands that write a configuration and start a server. Nothing is executed.
+//!
+//! Only what is listed here is understood. Anything else sets `Machine::refusal`, which becomes an
+//! error if a server starts. No condition is decided, so what depends on one must have no effect.
 
 use partitura::Problem;
 
 use super::creation::Creation;
-use super::machine::{COPY_OUT, Machine};
-use super::script::{self, Command, DOLLAR, Link, UNKNOWN};
+use super::images::Image;
+use super::machine::{COPY_OUT, Machine, UNLISTED};
+use super::script::{self, Command, Context, UNKNOWN};
 use super::snippet::{Snippet, joined};
-use super::store::FILE_BYTES_MAX;
-use super::variables::{assignment, is_variable};
+use super::variables::{Variables, assignment};
 use super::{filters, images, programs};
+use crate::read::format::REDIS_PROGRAMS;
 use crate::read::line::is_among;
 use crate::read::paths::file_name;
 
 const DEPTH_MAX: usize = 16;
-const WRAPPERS: &str = "exec env sudo nohup tini dumb-init export local readonly --";
+const KEYWORDS: &str = "if then elif else fi while until for do done !";
+const OPTIONS: &str = "-c -ec -xc -exc -s -e -u -x -eu -ex -eux -o -eo -euo -euxo pipefail";
+const WRAPPERS: &str = "exec env sudo nohup tini dumb-init --";
 const CLIENTS: &str = "redis-cli valkey-cli redis-benchmark etcdctl zkCli.sh sleep tail";
-const KEYWORDS: &str = "if then elif else fi while until for case do done esac ! {";
-
-/// Whether something holds, if the files decide it.
-type Truth = Option<bool>;
-
-/// An open `if`, loop or `case`.
-struct Branch {
-    is_taken: Truth,
-    /// Whether this branch or an earlier one is taken.
-    is_settled: Truth,
-}
+/// These change no configuration, and are taken to succeed.
+const QUIET: &str = ": true break sleep wait mkdir chmod chown date ls apk apt-get";
+/// These change nothing, but can fail.
+const PROBES: &str = "[ [[ test grep ping nc getent nslookup";
+const SYNTAX: &str = "the audit does not follow the shell syntax in this line";
 
 /// The state of one script.
 #[derive(Default)]
-struct Flow {
-    branches: Vec<Branch>,
-    /// Whether the last command succeeded.
-    status: Truth,
-    is_in_condition: bool,
-    /// What the last command printed.
-    output: Vec<Snippet>,
-    /// What was printed since the last `{`.
-    group: Vec<Snippet>,
-}
-
-impl Flow {
-    fn keyword(&mut self, word: &str) {
-        match (word, self.branches.last_mut()) {
-            ("if", _) => {
-                self.branches.push(Branch { is_taken: Some(true), is_settled: Some(false) });
-            }
-            ("while" | "until" | "for" | "case", _) => {
-                self.branches.push(Branch { is_taken: None, is_settled: None });
-            }
-            ("then", Some(branch)) => {
-                branch.is_taken = both(branch.is_taken, self.status);
-                branch.is_settled = not(both(not(branch.is_settled), not(self.status)));
-            }
-            ("elif" | "else", Some(branch)) => branch.is_taken = not(branch.is_settled),
-            ("fi" | "done" | "esac", _) => {
-                self.branches.pop();
-                self.status = Some(true);
-            }
-            ("{", _) => self.group.clear(),
-            _ => {}
-        }
-        self.is_in_condition = is_among(word, "if elif !");
-    }
-
-    fn runs(&self, link: Link) -> Truth {
-        let linked = match link {
-            Link::And => self.status,
-            Link::Or => not(self.status),
-            Link::Next | Link::Pipe => Some(true),
-        };
-        self.branches.iter().map(|branch| branch.is_taken).fold(linked, both)
-    }
-}
-
-fn not(truth: Truth) -> Truth {
-    truth.map(|holds| !holds)
-}
-
-fn both(one: Truth, other: Truth) -> Truth {
-    if one == Some(false) || other == Some(false) { Some(false) } else { one.and(other) }
+pub(super) struct Shell {
+    /// The variables that are not exported.
+    pub(super) locals: Variables,
+    arguments: Vec<Snippet>,
+    can_have_failed: bool,
 }
 
 impl Machine<'_, '_> {
     pub(super) fn run(&mut self, script: &Snippet) -> Result<(), Problem> {
-        if script.text.len() > FILE_BYTES_MAX {
-            return Err(script.problem("this script is too long to be followed", COPY_OUT));
-        }
-        self.store.spend(script, script.text.len())?;
+        self.execute(&[script.with("sh"), script.with("-c"), script.clone()], Vec::new()).map(drop)
+    }
+
+    /// Follows a script in a new shell.
+    fn follow(&mut self, script: &Snippet, arguments: &[Snippet]) -> Result<(), Problem> {
+        self.store.spend(script, script.text.len() * (size_of::<Snippet>() + script.path.len()))?;
+        let shell = Shell { arguments: arguments.to_vec(), ..Shell::default() };
+        let outer = std::mem::replace(&mut self.shell, shell);
         let was_unsure = self.is_unsure;
-        let mut flow = Flow::default();
-        for command in script::commands(script) {
-            let words = command.text.split()?;
-            let count = words.iter().take_while(|word| is_among(&word.text, KEYWORDS)).count();
-            let (keywords, words) = words.split_at(count);
-            for keyword in keywords {
-                flow.keyword(&keyword.text);
+        let mut n_blocks = 0_usize;
+        // Whether the command, or the block that it is in, depends on the command before it.
+        let mut is_linked = false;
+        for command in script::commands(script)? {
+            let end = command.end.text.as_str();
+            let all = &command.words;
+            let count = all.iter().take_while(|word| is_among(&word.text, KEYWORDS)).count();
+            for keyword in &all[..count] {
+                n_blocks += usize::from(is_among(&keyword.text, "if while until for"));
+                n_blocks = n_blocks.saturating_sub(usize::from(is_among(&keyword.text, "fi done")));
             }
-            if flow.branches.len() > DEPTH_MAX {
-                return Err(too_deep(&command.text));
+            self.is_unsure = was_unsure || is_linked || n_blocks + count > 0 || end == "|";
+            let is_exec = self.step(&command, &all[count..])?;
+            let can_fail = self.shell.can_have_failed || (count > 0 && all[0].text != "done");
+            // With `set -e`, a failure outside a condition ends the script.
+            let can_end = can_fail && !self.is_unsure && !is_among(end, "&& ||");
+            if can_end || (is_exec && self.is_unsure) {
+                self.refuse(&command.end, "the files do not show whether the script ends here");
             }
-            let runs = flow.runs(command.link);
-            if runs == Some(false) || words.is_empty() {
-                continue;
+            // After a refusal, the rest is still searched for a server.
+            if is_exec && self.refusal.is_none() {
+                break;
             }
-            self.is_unsure = was_unsure || runs.is_none();
-            let words = self.expanded(words)?;
-            self.step(&command, &words, &mut flow)?;
-            if keywords.last().is_some_and(|keyword| keyword.text == "!") {
-                flow.status = not(flow.status);
+            if n_blocks == 0 {
+                is_linked = is_among(end, "|| |") || (end == "&&" && (is_linked || can_fail));
             }
-            flow.status = runs.and(flow.status);
         }
+        let can_have_failed = self.shell.can_have_failed || self.is_unsure;
+        self.shell = Shell { can_have_failed, ..outer };
         self.is_unsure = was_unsure;
         Ok(())
     }
 
-    fn expand(&mut self, text: &Snippet) -> Result<Snippet, Problem> {
-        let expanded = self.variables.expand(&text.text).replace(DOLLAR, "$");
-        self.store.spend(text, size_of::<Snippet>() + expanded.len())?;
-        Ok(text.with(expanded))
+    /// Follows a command with its redirections. Returns whether it replaces the shell.
+    fn step(&mut self, command: &Command, words: &[Snippet]) -> Result<bool, Problem> {
+        let at = words.first().unwrap_or(&command.end);
+        let end = command.end.text.as_str();
+        if is_among(end, "( )") {
+            self.refuse(at, SYNTAX);
+        } else if self.image.is_some() && (end == "&" || !self.drafts.is_empty()) {
+            self.refuse(at, "this command runs in the background, or after the server has started");
+        }
+        let words = self.expanded(words)?;
+        let mut input = vec![at.with(UNKNOWN)];
+        let mut target: Option<Snippet> = None;
+        for (operator, operand) in &command.redirections {
+            let path = joined(&self.expand(operand, Context::Argument)?, " ");
+            let is_literal = operand.text.starts_with(['"', '\'']);
+            match (operator.as_str(), path.text.as_str()) {
+                ("<<" | "<<-", _) if is_literal => input.clone_from(&command.document),
+                ("<<" | "<<-", _) => input = self.document(&command.document)?,
+                ("2>", "/dev/null") | ("2>&", "1") => {}
+                (">&", "2") | (">" | "&>", "/dev/null") if target.is_none() => {}
+                (">" | ">>", name) if target.is_none() && !name.is_empty() => {
+                    // The shell empties the file before the command can read it.
+                    self.save(&path, operator == ">>", Vec::new())?;
+                    target = Some(path);
+                }
+                _ => self.refuse(operand, SYNTAX),
+            }
+        }
+        self.shell.can_have_failed = false;
+        let output = if self.builtin(&words) { Vec::new() } else { self.execute(&words, input)? };
+        if let Some(path) = target {
+            self.save(&path, true, output)?;
+        }
+        Ok(words.first().is_some_and(|word| word.text == "exec"))
     }
 
     fn expanded(&mut self, words: &[Snippet]) -> Result<Vec<Snippet>, Problem> {
-        let is_verbatim =
-            words.first().is_some_and(|word| is_among(&word.text, "[ [[ test echo printf"));
-        let mut expanded = Vec::new();
+        let mut expanded: Vec<Snippet> = Vec::new();
+        let mut is_leading = true;
         for word in words {
-            let value = self.expand(word)?;
-            if is_variable(&word.text) && !is_verbatim {
-                expanded.extend(value.text.split_whitespace().map(|part| word.with(part)));
-            } else {
-                expanded.push(value);
+            is_leading &= assignment(&word.text).is_some() || word.text == "export";
+            // A second assignment can depend on the first.
+            let is_second = is_leading && expanded.last().is_some_and(|last| last.text != "export");
+            if word.text.starts_with("IFS=") || (is_second && word.text.contains('$')) {
+                self.refuse(word, SYNTAX);
             }
+            let of = if is_leading { Context::Assignment } else { Context::Argument };
+            let is_all = word.text == "\"$@\"";
+            let parts = if is_all { self.shell.arguments.clone() } else { self.expand(word, of)? };
+            self.store.spend_on(&parts)?;
+            expanded.extend(parts);
         }
-        self.store.spend_on(&expanded)?;
         Ok(expanded)
     }
 
-    /// Follows one command with its redirections.
-    fn step(
-        &mut self,
-        command: &Command,
-        words: &[Snippet],
-        flow: &mut Flow,
-    ) -> Result<(), Problem> {
-        let piped = std::mem::take(&mut flow.output);
-        let mut input = if command.link == Link::Pipe { piped } else { Vec::new() };
-        for line in &command.document {
-            input.push(self.expand(line)?);
+    fn document(&mut self, raw: &[Snippet]) -> Result<Vec<Snippet>, Problem> {
+        let mut lines = Vec::new();
+        for line in raw {
+            lines.extend(self.expand(line, Context::Document)?.iter().flat_map(Snippet::lines));
         }
-        let mut arguments = Vec::new();
-        let mut target = None;
-        let mut rest = words.iter();
-        while let Some(word) = rest.next() {
-            if !is_among(&word.text, "< > >> 2>") {
-                arguments.push(word.clone());
-                continue;
-            }
-            match (word.text.as_str(), rest.next()) {
-                ("<", Some(path)) => input = self.content(path)?,
-                (">" | ">>", Some(path)) => target = Some((path, word.text == ">>")),
-                _ => {}
-            }
-        }
-        // Outside a condition, a command is expected to succeed.
-        flow.status = (!flow.is_in_condition).then_some(true);
-        let output = match arguments.first().map(|word| word.text.as_str()) {
-            Some("}") => std::mem::take(&mut flow.group),
-            Some("[" | "[[" | "test" | "grep") => {
-                flow.status = self.test(&arguments);
-                vec![command.text.with(UNKNOWN)]
-            }
-            _ => self.execute(&arguments, input)?,
-        };
-        self.store.spend_on(&output)?;
-        if let Some((path, is_appended)) = target {
-            return self.save(path, is_appended, output);
-        }
-        flow.group.extend(output.iter().cloned());
-        flow.output = output;
-        Ok(())
+        Ok(lines)
     }
 
-    fn save(
-        &mut self,
-        path: &Snippet,
-        is_appended: bool,
-        lines: Vec<Snippet>,
-    ) -> Result<(), Problem> {
-        let earlier = if is_appended { self.read(path)? } else { None };
-        self.write(path, earlier.into_iter().flatten().chain(lines).collect());
-        Ok(())
-    }
-
-    fn test(&mut self, words: &[Snippet]) -> Truth {
-        let (program, rest) = words.split_first()?;
-        let mut terms: Vec<&str> = rest.iter().map(|word| word.text.as_str()).collect();
-        terms.retain(|term| !is_among(term, "! ] ]]"));
-        if program.text == "grep" || terms.contains(&UNKNOWN) {
-            return None;
+    /// Follows assignments, also after `export`. Returns whether the command is only those.
+    fn builtin(&mut self, words: &[Snippet]) -> bool {
+        let is_export = words.first().is_some_and(|word| word.text == "export");
+        if words.iter().skip(usize::from(is_export)).any(|word| assignment(&word.text).is_none()) {
+            return false;
         }
-        let is_empty = |term: &str| term.is_empty() || is_variable(term);
-        let holds = match *terms.as_slice() {
-            ["-f" | "-e" | "-s", path] => matches!(self.read(&program.with(path)), Ok(Some(_))),
-            ["-z", term] => is_empty(term),
-            ["-n", term] | [term] => !is_empty(term),
-            [one, "=" | "==", other] => one == other,
-            [one, "!=", other] => one != other,
-            _ => return None,
-        };
-        Some(holds != rest.first().is_some_and(|word| word.text == "!"))
+        for word in words {
+            let Some((name, value)) = assignment(&word.text) else { continue };
+            let is_exported = is_export || self.variables.0.contains_key(name);
+            self.shell.locals.0.remove(name);
+            let scope = if is_exported { &mut self.variables } else { &mut self.shell.locals };
+            scope.set(name, word.with(if self.is_unsure { UNKNOWN } else { value }));
+        }
+        true
     }
 
     /// Follows a command whose words are expanded. Returns what it prints.
@@ -219,105 +165,110 @@ impl Machine<'_, '_> {
         words: &[Snippet],
         input: Vec<Snippet>,
     ) -> Result<Vec<Snippet>, Problem> {
-        let is_prefix = |word: &Snippet| {
+        let is_prefix = |word: &&Snippet| {
             assignment(&word.text).is_some() || is_among(file_name(&word.text), WRAPPERS)
         };
-        let (prefixes, words) =
-            words.split_at(words.iter().take_while(|word| is_prefix(word)).count());
-        self.assign(prefixes);
-        let Some((program, arguments)) = words.split_first() else { return Ok(Vec::new()) };
+        // A wrapper without a command is a program that is not listed.
+        let count = words.iter().rev().skip(1).rev().take_while(is_prefix).count();
+        let Some((program, arguments)) = words[count..].split_first() else {
+            return Ok(Vec::new());
+        };
         if self.depth >= DEPTH_MAX {
-            return Err(too_deep(program));
+            let what = format!("scripts can be nested at most {DEPTH_MAX} deep");
+            return Err(program.problem(what, COPY_OUT));
         }
+        let variables = self.variables.clone();
+        let size: usize = variables.0.values().map(|value| 128 + value.text.len()).sum();
+        self.store.spend(program, size)?;
+        self.variables.assign(&words[..count]);
+        let n_servers = self.drafts.len();
         self.depth += 1;
-        let output = self.builtin(program, arguments, input);
+        let output = self.program(program, arguments, input);
         self.depth -= 1;
-        output
-    }
-
-    fn assign(&mut self, words: &[Snippet]) {
-        for word in words {
-            let Some((name, value)) = assignment(&word.text) else { continue };
-            let is_changed = self.variables.get(name).is_some_and(|old| old.text != value);
-            self.variables
-                .set(name, word.with(if self.is_unsure && is_changed { UNKNOWN } else { value }));
+        let is_open = self.variables.0.values().chain(words).any(|one| one.text.contains(UNKNOWN));
+        if self.drafts.len() > n_servers && (is_open || self.is_unsure || hides_some(arguments)) {
+            self.refuse(program, "the files do not show with which values this server starts");
         }
+        self.variables = variables;
+        let matters = output.is_err() || !self.drafts.is_empty();
+        self.refusal.clone().filter(|_| matters).map_or(output, Err)
     }
 
-    fn builtin(
+    fn program(
         &mut self,
         program: &Snippet,
         arguments: &[Snippet],
         input: Vec<Snippet>,
     ) -> Result<Vec<Snippet>, Problem> {
-        let operands: Vec<&Snippet> =
-            arguments.iter().filter(|word| !word.text.starts_with('-')).collect();
-        match (file_name(&program.text), operands.as_slice()) {
-            ("echo", _) => return Ok(filters::echo(arguments)),
-            ("printf", _) => return filters::printf(self.store, arguments),
-            ("sed", _) => return filters::sed(self, program, arguments, input),
-            ("envsubst", _) => return input.iter().map(|line| self.expand(line)).collect(),
-            ("cat", []) => return Ok(input),
-            ("cat", paths) => {
-                let files: Result<Vec<Vec<Snippet>>, Problem> =
-                    paths.iter().map(|path| self.content(path)).collect();
-                return Ok(files?.concat());
-            }
-            ("tee", [path]) => {
-                let is_appended = arguments.iter().any(|word| word.text == "-a");
-                self.save(path, is_appended, input)?;
-            }
-            ("cp" | "mv", [source, target]) => {
+        let name = file_name(&program.text);
+        let n_options = arguments.iter().take_while(|word| is_among(&word.text, OPTIONS)).count();
+        let is_inline = arguments[..n_options].iter().any(|word| word.text.ends_with('c'));
+        let is_shell = is_among(name, "sh bash ash dash");
+        let is_query = arguments.last().is_some_and(|word| is_among(&word.text, "ping PING"));
+        self.has_client |= is_among(name, CLIENTS);
+        match (name, &arguments[n_options..]) {
+            ("echo", _) => return Ok(filters::echo(program, arguments)),
+            ("printf", _) => return filters::printf(self, program, arguments),
+            ("sed", [options @ .., path]) => return filters::sed(self, options, path),
+            ("cat", []) if n_options == 0 => return Ok(input),
+            ("cat", [path]) if n_options == 0 => return self.content(path),
+            ("cp", [source, target]) if n_options == 0 => {
                 let lines = self.content(source)?;
                 // The target can be a folder.
                 let inner = target.with(format!("{}/{}", target.text, file_name(&source.text)));
-                self.write(&inner, lines.clone());
-                self.write(target, lines);
+                self.save(&inner, false, lines.clone())?;
+                self.save(target, false, lines)?;
             }
-            ("cd", [path]) => self.folder = self.resolve(&path.text),
-            ("gosu" | "su-exec", [_, ..]) => return self.execute(&arguments[1..], input),
-            ("sh" | "bash" | "ash" | "dash", []) => self.run(&joined(&input, "\n"))?,
-            ("sh" | "bash" | "ash" | "dash" | "." | "source", [first, ..]) => {
-                let is_inline =
-                    |word: &Snippet| word.text.starts_with('-') && word.text.contains('c');
-                let start = arguments.iter().take_while(|word| word.text != first.text).count();
-                if arguments[..start].iter().any(is_inline) {
-                    self.run(first)?;
-                } else {
-                    self.start(first, &arguments[start + 1..])?;
-                }
+            ("gosu" | "su-exec", [_, rest @ ..]) => return self.execute(rest, input),
+            (_, []) if is_shell => self.follow(&joined(&input, "\n"), &[])?,
+            (_, [script]) if is_shell && is_inline => self.follow(script, &[])?,
+            (_, [script, _, rest @ ..]) if is_shell && is_inline => self.follow(script, rest)?,
+            (_, [path, rest @ ..]) if is_shell => self.start(path, rest, true)?,
+            _ if is_among(name, PROBES) || (is_among(name, CLIENTS) && is_query) => {
+                self.shell.can_have_failed = true;
             }
-            _ => {
-                self.start(program, arguments)?;
-                return Ok(vec![program.with(UNKNOWN)]);
-            }
+            _ if is_among(name, QUIET) || (name == "set" && n_options == arguments.len()) => {}
+            _ => self.start(program, arguments, program.text.contains('/'))?,
         }
-        Ok(Vec::new())
+        Ok(vec![program.with(UNKNOWN)])
     }
 
-    /// Follows a server, a script, or the creation of a cluster. Other programs change nothing.
-    fn start(&mut self, program: &Snippet, arguments: &[Snippet]) -> Result<(), Problem> {
-        if let Some(creation) = Creation::of(arguments)? {
+    /// Follows a server, a script, or the creation of a cluster. Refuses any other program.
+    fn start(&mut self, program: &Snippet, rest: &[Snippet], is_path: bool) -> Result<(), Problem> {
+        if let Some(creation) = Creation::of(rest)?.filter(|_| !hides_some(rest)) {
             self.creation = Some(creation);
             return Ok(());
         }
-        self.has_client |= is_among(file_name(&program.text), CLIENTS);
-        if programs::start(self, program, arguments)? || self.image.is_none() {
+        if programs::start(self, program, rest).inspect_err(|_| self.has_started = true)? {
             return Ok(());
         }
-        let installed = program.with(format!("/usr/local/bin/{}", program.text));
-        let given = Some(program).filter(|path| path.text.contains(['/', '.']));
-        for path in given.into_iter().chain([&installed]) {
-            if let Some(lines) = self.read(path)? {
-                self.variables.set("@", program.with(joined(arguments, " ").text));
-                self.variables.set("1", arguments.first().cloned().unwrap_or_default());
-                return self.run(&joined(&lines, "\n"));
-            }
+        let folder = if is_path { "" } else { "/usr/local/bin/" };
+        if self.image.is_some()
+            && let Some(lines) = self.read(&program.with(format!("{folder}{}", program.text)))?
+        {
+            return self.follow(&joined(&lines, "\n"), rest);
         }
-        images::run_own_script(self, program, arguments)
+        images::run_own_script(self, program, rest)?;
+        if self.image.is_some() && !self.drafts.is_empty() {
+            return Ok(());
+        }
+        self.refuse(program, UNLISTED);
+        // It can start a server unseen, and the deployment would then lack a process.
+        let mut words = rest.iter().flat_map(|word| word.text.split_whitespace());
+        let names_server = words.any(|word| is_among(file_name(word), REDIS_PROGRAMS));
+        let name = file_name(&program.text);
+        let is_file = program.text.contains(['/', '.']) && !is_among(name, CLIENTS);
+        let is_script = is_file || name.ends_with("?}") || is_among(name, "eval source");
+        let has_server = self.image.is_some_and(|image| image != Image::Other);
+        let can_start = names_server || (is_script && has_server && self.depth > 1);
+        self.has_started |= can_start;
+        self.refusal.clone().filter(|_| can_start).map_or(Ok(()), Err)
     }
 }
 
-fn too_deep(at: &Snippet) -> Problem {
-    at.problem(format!("scripts can be nested at most {DEPTH_MAX} deep"), COPY_OUT)
+/// Whether a placeholder that is no option's value, or `-` for the input, stands for arguments.
+fn hides_some(arguments: &[Snippet]) -> bool {
+    let is_open = |word: &Snippet| word.text.starts_with("${") && word.text.contains("?}");
+    let is_hidden = |pair: &[Snippet]| is_open(&pair[1]) && !pair[0].text.starts_with('-');
+    arguments.windows(2).any(is_hidden) || arguments.iter().any(|word| word.text == "-")
 }

@@ -1,6 +1,8 @@
 //! What becomes of Compose files, units and command lines.
 
+mod scripts;
 mod services;
+mod unknown;
 
 use crate::access::{barriers, conditions};
 use crate::deployment::{Condition, Deployment, Process, Role};
@@ -79,8 +81,13 @@ fn each_setting_of_etcd_is_read_in_all_its_forms() {
         ("snapshot-count", "77"),
         ("strict-reconfig-check", "false"),
     ];
-    let settings =
-        [[("name", "a"), ("initial-cluster", MEMBERS)].as_slice(), options.as_slice()].concat();
+    let member = [
+        ("name", "a"),
+        ("initial-cluster", MEMBERS),
+        ("listen-peer-urls", "http://0.0.0.0:2380"),
+        ("initial-advertise-peer-urls", "http://192.0.2.1:2380"),
+    ];
+    let settings = [member.as_slice(), options.as_slice()].concat();
     for (path, text) in spellings(&settings) {
         let deployment = of_texts(&[(path, text.as_str())])
             .unwrap_or_else(|problem| panic!("{text}\n{problem}"));
@@ -99,10 +106,13 @@ fn each_setting_of_etcd_is_read_in_all_its_forms() {
 fn unit_takes_values_from_its_environment_file() {
     let unit = "[Service]\nEnvironmentFile=-/etc/default/%p\n\
         ExecStart=/usr/bin/etcd --initial-cluster ${PEERS} --election-timeout=${WAIT} $MORE";
-    let file = format!("PEERS={MEMBERS}\nWAIT=3000");
+    let file = format!(
+        "PEERS={MEMBERS}\nWAIT=3000\nETCD_NAME=a\nETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380\n\
+         ETCD_INITIAL_ADVERTISE_PEER_URLS=http://192.0.2.1:2380"
+    );
     let deployment = of_texts(&[("etcd.service", unit), ("default/etcd", file.as_str())]).unwrap();
     assert_eq!(values(&deployment, "election-timeout"), [3000; 3]);
-    assert!(error(&[("etcd.service", unit)]).contains("unfilled template"));
+    assert!(of_texts(&[("etcd.service", unit)]).is_err());
 }
 
 #[test]
@@ -113,7 +123,7 @@ fn sentinels_of_compose_are_read_in_all_their_forms() {
     let script = "sed -i \"s/\\$WAIT/$WAIT/g\" /etc/s.conf\nexec redis-sentinel /etc/s.conf";
     for form in [
         "image: redis\n    command: redis-sentinel /c/s.conf\n    volumes: [./s.conf:/c/s.conf:z]",
-        "image: redis\n    command: /c/s.conf --sentinel\n    volumes: ['.:/c']",
+        "image: redis\n    command: /c/s.conf --sentinel\n    volumes: ['./s.conf:/c/s.conf']",
         "build: ./image",
         "image: redis\n    command: |\n      sh -c 'sh -s <<END\
          \n      echo sentinel monitor shop main 6379 2 > s\
@@ -125,7 +135,7 @@ fn sentinels_of_compose_are_read_in_all_their_forms() {
             \n      printf \"%s\\n\" \"sentinel down-after-milliseconds shop 700\" >> s;\
             \n      redis-sentinel s'",
         "image: redis\n    entrypoint:\n    - sh\n    - -c\n    - |\
-            \n      until getent hosts main; do sleep 1; done\n      IP=$$(getent hosts main)\
+            \n      until getent hosts main; do sleep 1; done\n      IP=$$(getent hosts main | awk '{print $$1}')\
             \n      cat > s <<END\n      sentinel monitor shop $$IP 6379 2\
             \n      sentinel down-after-milliseconds shop 700\n      END\n      redis-sentinel s",
     ] {
@@ -189,7 +199,8 @@ fn images_of_zookeeper_have_their_own_variables() {
         ("confluentinc/cp-zookeeper", "ZOOKEEPER_SERVER_ID", "ZOOKEEPER_SERVERS: a:1:2;b:1:2", 5),
     ] {
         let compose = format!(
-            "x-list: &list\n  {list}\nservices:\
+            "x-list: &list\n  {list}\n  ALLOW_ANONYMOUS_LOGIN: 'yes'\
+             \n  ZOOKEEPER_CLIENT_PORT: 2181\nservices:\
              \n  a: {{image: {image}, environment: {{<<: *list, {id}: 1}}}}\
              \n  b: {{image: {image}, environment: {{<<: *list, {id}: 2}}}}"
         );

@@ -1,4 +1,4 @@
-//! Environment variables, and their expansion as Compose, systemd and shells do it.
+//! Environment variables, and their expansion as Compose does it.
 
 use std::collections::BTreeMap;
 
@@ -60,7 +60,7 @@ impl Variables {
         Ok(())
     }
 
-    /// A variable without a value stays as `${NAME}`, so that a setting with it is refused.
+    /// A variable without a value stays as `${NAME?}`, so that a setting with it is refused.
     pub(super) fn expand(&self, text: &str) -> String {
         self.expand_nested(text, 0)
     }
@@ -103,7 +103,7 @@ impl Variables {
             }
             (None, Some(("+", _))) => String::new(),
             (Some(value), None | Some(("-" | "=" | "?", _))) => value.text.clone(),
-            _ => format!("${{{name}}}"),
+            _ => format!("${{{name}?}}"),
         }
     }
 }
@@ -123,10 +123,7 @@ fn bare_value(text: &str) -> String {
     in_quotes("\"").or_else(|| in_quotes("'")).unwrap_or_else(plain)
 }
 
-fn name_length(text: &str) -> usize {
-    if text.starts_with('@') {
-        return 1;
-    }
+pub(super) fn name_length(text: &str) -> usize {
     text.bytes().take_while(|&byte| byte.is_ascii_alphanumeric() || byte == b'_').count()
 }
 
@@ -134,10 +131,10 @@ pub(super) fn assignment(text: &str) -> Option<(&str, &str)> {
     text.split_once('=').filter(|(name, _)| !name.is_empty() && name_length(name) == name.len())
 }
 
-/// Whether a word is one variable, whose value a shell splits into words.
+/// Whether a word is one variable without a value.
 pub(super) fn is_variable(word: &str) -> bool {
     let Some(reference) = word.strip_prefix('$') else { return false };
-    let name = reference.trim_start_matches('{').trim_end_matches('}');
+    let name = reference.trim_start_matches('{').trim_end_matches(['?', '}']);
     name_length(name) == name.len()
 }
 

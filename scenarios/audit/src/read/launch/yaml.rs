@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use partitura::Problem;
-use saphyr_parser::{Event, Parser, ScalarStyle, StrInput};
+use saphyr_parser::{Event, Parser, ScalarStyle, StrInput, Tag};
 
 use super::snippet::Snippet;
 use crate::read::line::is_among;
@@ -18,6 +18,8 @@ pub(super) struct Node {
     /// Its text is that of a scalar, or else empty.
     pub(super) at: Snippet,
     pub(super) is_scalar: bool,
+    /// Whether it has Compose's tag `!override`, or is a null with `!reset`.
+    pub(super) replaces: bool,
     pub(super) items: Vec<Node>,
     pub(super) entries: BTreeMap<String, Node>,
 }
@@ -46,6 +48,15 @@ impl Node {
 
     pub(super) fn texts(&self, key: &str) -> Vec<Snippet> {
         self.list(key).iter().filter_map(Self::scalar).cloned().collect()
+    }
+
+    fn tagged(self, tag: &Tag) -> Result<Self, Problem> {
+        match tag.suffix.as_str() {
+            "str" | "int" | "float" | "bool" | "null" | "seq" | "map" | "merge" => Ok(self),
+            "override" => Ok(Self { replaces: true, ..self }),
+            "reset" => Ok(Self { at: self.at.with(""), replaces: true, ..Self::default() }),
+            _ => Err(self.at.problem("the audit does not know this YAML tag", "remove the tag")),
+        }
     }
 }
 
@@ -109,29 +120,32 @@ impl<'t> Reader<'t> {
         let before = self.bytes;
         self.spend(size_of::<Node>() + self.at.path.len())?;
         let mut node = Node { at: self.at.clone(), ..Node::default() };
-        let anchor = match event {
+        let (anchor, tag) = match event {
             Event::Alias(anchor) => return self.alias(anchor).map(Some),
-            Event::Scalar(text, style, anchor, _) => {
+            Event::Scalar(text, style, anchor, tag) => {
                 self.spend(text.len())?;
                 let is_null = text.is_empty() || is_among(&text, "~ null");
                 if style != ScalarStyle::Plain || !is_null {
                     node.is_scalar = true;
                     node.at.text = text.into_owned();
                 }
-                anchor
+                (anchor, tag)
             }
-            Event::SequenceStart(anchor, _) => {
+            Event::SequenceStart(anchor, tag) => {
                 while let Some(item) = self.node(depth + 1)? {
                     node.items.push(item);
                 }
-                anchor
+                (anchor, tag)
             }
-            Event::MappingStart(anchor, _) => {
+            Event::MappingStart(anchor, tag) => {
                 node.entries = self.entries(depth + 1)?;
-                anchor
+                (anchor, tag)
             }
             _ => return Ok(None),
         };
+        if let Some(tag) = tag {
+            node = node.tagged(&tag)?;
+        }
         if anchor != 0 {
             let size = self.bytes - before;
             self.spend(size)?;

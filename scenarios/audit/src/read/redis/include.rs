@@ -42,6 +42,10 @@ pub(in crate::read) fn follow_includes<'a>(
                 continue;
             }
             let named = files.named_by(line);
+            if named.is_empty() && !line.text.contains('*') {
+                let what = "the file that `include` names is not among the files";
+                return Err(line.problem(what, "give that file too"));
+            }
             if named.is_empty() {
                 notes.assume("A file that `include` names was not given, and sets nothing.");
             }

@@ -74,7 +74,7 @@ fn missing_file_is_no_missing_password() {
     let master = format!("bind 192.0.2.1\n{LOCKED}");
     let files = [("m.conf", master), ("s.conf", format!("{SENTINEL}{AUTH_PASS}"))];
     assert_eq!(first_barrier(&read(&files).unwrap()), None);
-    assert_eq!(first_barrier(&trio(LOCKED, "include /etc/secrets.conf", AUTH_PASS)), None);
+    assert_eq!(first_barrier(&trio(LOCKED, "include /etc/secrets/*.conf", AUTH_PASS)), None);
 }
 
 #[test]

@@ -75,6 +75,7 @@ pub(super) fn build(build: &Node, machine: &mut Machine<'_, '_>) -> Result<Start
     // What ran during the build has ended.
     machine.drafts.clear();
     machine.has_client = false;
+    machine.has_started = false;
     Ok(start)
 }
 

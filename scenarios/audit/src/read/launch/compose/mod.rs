@@ -1,16 +1,19 @@
 //! Reads a Compose file as containers with their configurations.
 
+mod checks;
 mod dockerfile;
 mod network;
 mod service;
+mod volumes;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use partitura::Problem;
 
 pub(super) use self::network::{groups, place};
-use self::service::Service;
+use self::service::{Service, can_be_server};
+use self::volumes::Stored;
 use super::Draft;
 use super::creation::Creation;
 use super::images::Image;
@@ -22,7 +25,7 @@ use super::yaml::Node;
 use crate::deployment::Version;
 use crate::read::files::Input;
 use crate::read::format::mentions_product;
-use crate::read::line::is_among;
+use crate::read::line::{is_among, shown};
 use crate::read::paths::{file_name, folder};
 use crate::read::skipped::Reason;
 use crate::read::{PROCESSES_MAX, address, too_large};
@@ -38,6 +41,8 @@ pub(super) struct Project {
     pub(super) script: Option<String>,
     containers: Vec<Container>,
     creations: Vec<Creation>,
+    /// The services that run no server and create no cluster, by name.
+    others: BTreeMap<String, Snippet>,
 }
 
 /// A container in which a server runs.
@@ -48,7 +53,11 @@ struct Container {
     aliases: Vec<String>,
     /// Each port of the machine, with the port of the container that it leads to.
     published: Vec<(String, String)>,
+    /// The names and addresses of `extra_hosts`.
+    pinned: Vec<(String, String)>,
+    stored: Vec<Stored>,
     is_on_host_network: bool,
+    is_on_bridge: bool,
     /// The networks on which names lead to containers. `None` if it uses another's network.
     networks: Option<BTreeSet<String>>,
     /// Without this profile, Compose does not start it.
@@ -71,7 +80,12 @@ pub(super) fn services(document: &Node) -> Option<&Node> {
 /// Applies a `compose.override.yaml`.
 pub(super) fn merge(base: &mut Node, other: Node) {
     for (key, mut value) in other.entries {
-        let is_replaced = value.is_scalar || is_among(&key, "command entrypoint");
+        let is_empty = !value.is_scalar && value.items.is_empty() && value.entries.is_empty();
+        if value.replaces && is_empty {
+            base.entries.remove(&key);
+            continue;
+        }
+        let is_replaced = value.replaces || value.is_scalar || is_among(&key, "command entrypoint");
         let is_environment = key == "environment";
         let own = base.entries.entry(key).or_default();
         if is_environment {
@@ -118,6 +132,7 @@ impl Project {
             script: None,
             containers: Vec::new(),
             creations: Vec::new(),
+            others: BTreeMap::new(),
         };
         for (name, node) in services(&document).iter().flat_map(|map| &map.entries) {
             let service = Service { name, node, document: &document, variables: &variables };
@@ -180,14 +195,22 @@ impl Project {
                 // The other services of a project are no concern of the audit.
                 let image = node.text("image").map_or("", |image| image.text.as_str());
                 let is_known = machine.image.is_some_and(|image| image != Image::Other);
-                let matters = is_known || mentions_product(name) || mentions_product(image);
-                return if matters { Err(problem) } else { Ok(()) };
+                if is_known || machine.has_started || can_be_server(name) || can_be_server(image) {
+                    return Err(problem);
+                }
+                self.others.insert(shown(name).to_owned(), node.at.clone());
+                return Ok(());
             }
         };
+        if machine.drafts.is_empty() && machine.creation.is_none() {
+            self.others.insert(shown(name).to_owned(), node.at.clone());
+        }
         self.creations.extend(machine.creation.take());
         if machine.drafts.is_empty() {
             return Ok(());
         }
+        service.check_keys()?;
+        let stored = service.stored(&machine)?;
         let scale =
             node.get("deploy").and_then(|deploy| deploy.text("replicas")).or(node.text("scale"));
         let count = scale
@@ -210,7 +233,10 @@ impl Project {
                 } else {
                     Vec::new()
                 },
+                pinned: service.pinned(),
+                stored: stored.clone(),
                 is_on_host_network: mode == "host",
+                is_on_bridge: service.is_on_bridge(mode),
                 networks: service.networks(mode),
                 profile: service.profile(),
                 version: version.clone(),

@@ -29,7 +29,7 @@ fn master_position(words: &[&str]) -> Option<usize> {
 }
 
 /// The pieces of a line of ZooKeeper or etcd. One that ends with a colon can be a host.
-fn pieces(text: &str) -> impl Iterator<Item = &str> {
+pub(super) fn pieces(text: &str) -> impl Iterator<Item = &str> {
     text.split_inclusive([':', '=', '/', ',', '|', ';'])
 }
 
@@ -79,11 +79,32 @@ impl Service<'_> {
         }
         Some(names)
     }
+
+    /// Whether its networks exist on one machine. The driver of an external one is unknown.
+    pub(super) fn is_on_bridge(&self, mode: &str) -> bool {
+        let is_bridge = |name: &String| {
+            let definition = self.document.get("networks").and_then(|all| all.get(name));
+            definition.is_none_or(|network| {
+                let is_own = network.get("external").is_none_or(|value| value.at.text == "false");
+                is_own && network.text("driver").is_none_or(|driver| driver.text == "bridge")
+            })
+        };
+        let is_placed = self.node.get("deploy").is_some_and(|map| map.get("placement").is_some());
+        mode != "host" && !is_placed && self.networks(mode).iter().flatten().all(is_bridge)
+    }
+
+    /// The names and addresses of `extra_hosts`, which is a list or a map.
+    pub(super) fn pinned(&self) -> Vec<(String, String)> {
+        let Some(node) = self.node.get("extra_hosts") else { return Vec::new() };
+        let listed = node.items.iter().filter_map(|item| item.at.text.split_once([':', '=']));
+        let mapped = node.entries.iter().map(|(name, to)| (name.as_str(), to.at.text.as_str()));
+        listed.chain(mapped).map(|(name, to)| (name.to_owned(), to.to_owned())).collect()
+    }
 }
 
 impl Container {
     /// Compose also names it `PROJECT-SERVICE-1`.
-    fn is_called(&self, host: &str) -> bool {
+    pub(super) fn is_called(&self, host: &str) -> bool {
         let stem = host.strip_suffix('1').and_then(|rest| rest.strip_suffix(['-', '_']));
         let project = stem.and_then(|stem| stem.strip_suffix(self.host.as_str()));
         self.aliases.iter().any(|alias| alias == host)
@@ -174,6 +195,10 @@ impl Network<'_> {
     }
 
     fn rename(&mut self, format: Format, line: &Snippet) -> Result<Snippet, Problem> {
+        // etcd tells a name from an address here.
+        if line.text.starts_with("listen-") {
+            return Ok(line.clone());
+        }
         if format != Format::Conf {
             let rename = |piece: &str| {
                 let name = piece.strip_suffix(':').and_then(|host| self.name(host));
@@ -239,12 +264,68 @@ impl Network<'_> {
         Ok(())
     }
 
+    /// The warning for a Sentinel that asks Docker's DNS for its master again and again.
+    fn warning(&self, container: &Container, draft: &Draft) -> Option<String> {
+        let resolves =
+            |line: &Snippet| line.line().words().ends_with(&["resolve-hostnames", "yes"]);
+        let is_pinned = |host: &String| container.pinned.iter().any(|(name, _)| name == host);
+        if !draft.lines.iter().any(resolves) || implied_resolution(draft).is_some() {
+            return None;
+        }
+        let mut names = references(draft).into_iter();
+        let name = names
+            .find(|host| !address::is_ip(host) && !is_pinned(host) && self.name(host).is_some())?;
+        Some(format!(
+            "Sentinels monitor the name `{name}`, which does not resolve while its container is \
+             stopped; a slow DNS answer can then prevent the failover, so monitor a fixed address."
+        ))
+    }
+
     fn node(&mut self, at: &Snippet, text: &str) -> Result<Address, Problem> {
         let address = address::parse(at.line(), text)?;
         match self.resolve(&address.host, &address.port.to_string()) {
             Some((host, port)) => address::of_parts(at.line(), &host, &port),
             None => Ok(address),
         }
+    }
+
+    /// Adds the configurations of a container. `listed` are the hosts of a cluster that is created.
+    fn add(
+        &mut self,
+        container: &Container,
+        is_whole: bool,
+        listed: &BTreeSet<String>,
+        launches: &mut Launches,
+    ) -> Result<(), Problem> {
+        launches.aliases.extend(container.aliases.iter().cloned());
+        let lists_services =
+            !listed.is_empty() && listed.iter().all(|host| self.name(host).is_some());
+        let is_spare = lists_services
+            && !listed.contains(&container.host)
+            && container.drafts.iter().all(Draft::is_node);
+        if let Some(profile) = container.profile.as_ref().filter(|_| !is_spare) {
+            launches.provisos.push((format!("the profile `{profile}` is started"), PROFILE));
+        }
+        for draft in &container.drafts {
+            launches.warnings.extend(self.warning(container, draft));
+            let mut draft = draft.clone();
+            if container.is_on_host_network {
+                let is_placed = is_whole && draft.format == Format::Conf;
+                draft.host = self.machine.clone().filter(|_| is_placed);
+            } else if is_whole {
+                let implied = implied_resolution(&draft);
+                draft.lines.extend(implied);
+                let lines = draft.lines.iter().map(|line| self.rename(draft.format, line));
+                draft.lines = lines.collect::<Result<_, _>>()?;
+                draft.host = Some(container.host.clone());
+                launches.containers.insert(container.host.clone());
+            }
+            // A table from elsewhere has the addresses that Docker gave to the nodes.
+            let is_node = draft.is_node();
+            draft.host = draft.host.filter(|host| !is_node || listed.contains(host));
+            launches.drafts.push(draft);
+        }
+        Ok(())
     }
 }
 
@@ -276,36 +357,26 @@ pub(in crate::read::launch) fn place(
     launches.drafts.extend(tables.into_values());
 
     for project in projects {
+        if let Some((name, at)) = project.others.iter().find(|(name, _)| foreign.contains(*name)) {
+            let what = format!("a server names `{name}`, but the files show no server in it");
+            return Err(at.problem(what, "check the image and the command of this service"));
+        }
         let is_whole = project.has_several() || foreign.is_empty() || foreign.contains(LOOPBACK);
         network.check_reach(project, &listed)?;
+        project.check(&mut launches.warnings)?;
+        launches.not_judged.extend(project.others.keys().cloned());
         let version =
             only(project.containers.iter().filter_map(|container| container.version.as_ref()));
         launches.versions.extend(version.map(|version| (project.path.clone(), version.clone())));
         for container in &project.containers {
-            launches.aliases.extend(container.aliases.iter().cloned());
-            if let Some(profile) = &container.profile {
-                launches.provisos.push((format!("the profile `{profile}` is started"), PROFILE));
-            }
-            for draft in &container.drafts {
-                let mut draft = draft.clone();
-                if container.is_on_host_network {
-                    let is_placed = is_whole && draft.format == Format::Conf;
-                    draft.host = network.machine.clone().filter(|_| is_placed);
-                } else if is_whole {
-                    let implied = implied_resolution(&draft);
-                    draft.lines.extend(implied);
-                    let lines = draft.lines.iter().map(|line| network.rename(draft.format, line));
-                    draft.lines = lines.collect::<Result<_, _>>()?;
-                    draft.host = Some(container.host.clone());
-                    launches.containers.insert(container.host.clone());
-                }
-                // A table from elsewhere has the addresses that Docker gave to the nodes.
-                let is_node = draft.is_node();
-                draft.host = draft.host.filter(|host| !is_node || listed.contains(host));
-                launches.drafts.push(draft);
-            }
+            network.add(container, is_whole, &listed, launches)?;
         }
     }
+    let is_closed = foreign.is_empty() || network.has_used_published;
+    launches.share_machine = match projects {
+        [project] => is_closed && project.containers.iter().all(|container| container.is_on_bridge),
+        _ => false,
+    };
     if network.has_used_published {
         launches.assumed.push(PUBLISHED);
     }

@@ -3,6 +3,7 @@
 use partitura::Problem;
 
 use super::dockerfile::{self, Start};
+use super::volumes::Source;
 use super::{RESOLVED, beside, services};
 use crate::deployment::Version;
 use crate::read::address;
@@ -12,7 +13,13 @@ use crate::read::launch::machine::{COPY_OUT, Machine};
 use crate::read::launch::snippet::Snippet;
 use crate::read::launch::variables::{COMPOSE_SEPARATORS, Variables};
 use crate::read::launch::yaml::Node;
-use crate::read::line::{is_among, is_name};
+use crate::read::line::{is_among, shown};
+use crate::read::paths::file_name;
+
+/// What the names of clients and tools end with, or have between dashes.
+const TOOLS: &str = "app api web ui gui http cli client test tests demo example exporter insight \
+    commander admin manager browser viewer workbench dashboard etcdkeeper proxy benchmark backup \
+    stat trib";
 
 #[derive(Clone, Copy)]
 pub(super) struct Service<'n> {
@@ -28,10 +35,10 @@ impl Service<'_> {
     pub(super) fn run(&self, machine: &mut Machine<'_, '_>) -> Result<Option<Version>, Problem> {
         let node = self.node;
         let at = &node.at;
-        let mut start =
-            Start { image: node.text("image").cloned().unwrap_or_default(), ..Start::default() };
+        let reference = node.text("image").cloned().unwrap_or_else(|| at.with(""));
+        let mut start = Start { image: reference, ..Start::default() };
         machine.image = Some(Image::of(&start.image.text));
-        if let Some(build) = node.get("build") {
+        if let Some(build) = self.build() {
             start = dockerfile::build(build, machine)?;
         }
         if let Some(folder) = node.text("working_dir") {
@@ -67,33 +74,55 @@ impl Service<'_> {
         } else {
             [start.entrypoint, start.command].concat()
         };
-        machine.execute(&command, Vec::new())?;
-        // Without this check, the deployment would silently lack a process.
-        let is_expected = match image {
-            Image::Other => command.is_empty() && is_server_image(&start.image.text),
-            _ if machine.creation.is_some() => false,
-            _ => !machine.has_client || self.name.contains("sentinel"),
-        };
-        if is_expected && machine.drafts.is_empty() {
-            return Err(
-                at.problem("the files do not show how this service starts its server", COPY_OUT)
-            );
+        let is_idle =
+            matches!(command.as_slice(), [only] if is_among(file_name(&only.text), "sh bash ash"));
+        if !is_idle {
+            machine.execute(&command, Vec::new())?;
+            self.check_outcome(machine, &start.image)?;
         }
         Ok(images::version(&start.image.text))
     }
 
+    /// Its own `build`, or that of the service that builds its image.
+    fn build(&self) -> Option<&Node> {
+        let image = self.node.text("image").map(|image| &image.text);
+        let all = services(self.document).into_iter().flat_map(|map| map.entries.values());
+        let mut twins = all.filter(|other| other.text("image").map(|its| &its.text) == image);
+        let shared = twins.find_map(|other| other.get("build")).filter(|_| image.is_some());
+        self.node.get("build").or(shared)
+    }
+
+    /// Without this check, the deployment could silently lack a process, or have a wrong one.
+    fn check_outcome(&self, machine: &mut Machine<'_, '_>, image: &Snippet) -> Result<(), Problem> {
+        let is_client = machine.has_client && !self.name.contains("sentinel");
+        let is_helper = is_client || machine.creation.is_some();
+        let is_known = Image::of(&image.text) != Image::Other;
+        if !is_known && (!machine.drafts.is_empty() || (can_be_server(&image.text) && !is_helper)) {
+            machine.has_started = true;
+            let what = "the audit does not know how this image configures and starts its server";
+            return Err(image.problem(what, "only the official and the bitnami images are read"));
+        }
+        let Some(last) = machine.drafts.last() else {
+            if is_known && !is_helper {
+                let what = "the files do not show how this service starts its server";
+                return Err(self.node.at.problem(what, COPY_OUT));
+            }
+            return Ok(());
+        };
+        if let Some((line, value)) = last.setting("daemonize")
+            && value.eq_ignore_ascii_case("yes")
+        {
+            let what = "with `daemonize yes`, the server does not keep its container running";
+            return Err(line.problem(what, "set `daemonize no`"));
+        }
+        Ok(())
+    }
+
     fn mount(&self, machine: &mut Machine<'_, '_>) {
-        for volume in self.node.list("volumes") {
-            let long = volume.text("source").zip(volume.text("target"));
-            let long = long.map(|(source, target)| (source.text.as_str(), target.text.as_str()));
-            let Some((source, rest)) = long.or(volume.at.text.rsplit_once(":/")) else { continue };
-            // Any other source is the name of a volume, which begins empty.
-            if source.contains(['/', '\\', '$']) || source.starts_with(['.', '~']) {
-                let target = rest.split(':').next().unwrap_or_default();
-                let is_read_only = rest.split([':', ',']).skip(1).any(|mode| mode == "ro")
-                    || volume.text("read_only").is_some_and(|value| value.text == "true");
-                let source = beside(&volume.at, source);
-                machine.mount(&volume.at, &source, &format!("/{target}"), is_read_only);
+        for volume in self.volumes() {
+            // Any other volume begins empty.
+            if let Source::Bind(source) = &volume.source {
+                machine.mount(&volume.at, source, &volume.target, volume.is_read_only);
             }
         }
         for config in self.node.list("configs") {
@@ -114,7 +143,7 @@ impl Service<'_> {
         let profiles = self.node.texts("profiles");
         let is_active = |profile: &Snippet| active.split(',').any(|name| name == profile.text);
         let first = profiles.first().filter(|_| !profiles.iter().any(is_active))?;
-        Some(if is_name(&first.text) { first.text.clone() } else { "…".to_owned() })
+        Some(shown(&first.text).to_owned())
     }
 
     pub(super) fn aliases(&self, host: &str) -> Vec<String> {
@@ -136,13 +165,12 @@ impl Service<'_> {
     }
 }
 
-/// Whether a third party's image has the name of a server, as `someone/redis-sentinel:5` has.
-fn is_server_image(reference: &str) -> bool {
-    let name = reference.rsplit('/').next().and_then(|name| name.split(':').next());
-    let known = "redis valkey sentinel cluster zookeeper etcd docker stack server";
-    name.is_some_and(|name| {
-        mentions_product(name) && name.split(['-', '_']).all(|part| is_among(part, known))
-    })
+/// Whether a service or an image is named after a server, and not as a client or a tool is.
+pub(super) fn can_be_server(reference: &str) -> bool {
+    let name = file_name(reference).split([':', '@']).next().unwrap_or_default();
+    let is_tool = |part: &str| TOOLS.split(' ').any(|tool| part.ends_with(tool));
+    let mut parts = name.split(|letter: char| !letter.is_ascii_alphabetic());
+    mentions_product(name) && !parts.any(is_tool)
 }
 
 /// Sets the variables of a map or a list. A name without a value has that of `outer`.

@@ -118,14 +118,15 @@ fn members_that_cannot_join_are_refused() {
         format!("etcd --listen-peer-urls http://localhost:2380 --initial-cluster {MEMBERS}");
     assert!(error(&[("-", command.as_str())]).contains("`listen-peer-urls`"));
     let compose = "services:\n  a: &node\n    image: zookeeper\n    environment: \
-                   {ZOO_MY_ID: 1, ZOO_SERVERS: 'server.1=a:1:2 server.2=b:1:2'}\n  b: *node";
+                   {ZOO_SERVERS: 'server.1=a:1:2;2181 server.2=b:1:2;2181'}\n  b: *node";
     assert!(error(&[("compose.yaml", compose)]).contains("the same id"));
 }
 
 #[test]
 fn files_that_name_the_services_are_no_second_deployment() {
-    let compose = "services:\n  a: &node\n    image: someone/zookeeper\
-                   \n    volumes: [./zoo.cfg:/opt/zk/conf/zoo.cfg]\n  b: *node";
+    let compose = "services:\n  a: &node\n    image: zookeeper\
+                   \n    volumes: [./zoo.cfg:/conf/zoo.cfg]\
+                   \n  b: {<<: *node, environment: [ZOO_MY_ID=2]}";
     let conf = "clientPort=2181\nsyncLimit=7\nserver.1=a:1:2\nserver.2=b:1:2";
     let files = [("compose.yaml", compose), ("zoo.cfg", conf), ("old/zoo.cfg", conf)];
     let deployment = of_texts(&files).unwrap();

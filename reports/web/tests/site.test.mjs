@@ -1,0 +1,102 @@
+// The course as a website, served below a path of a static host, on a laptop and on a phone.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { existsSync, readFileSync, readdirSync } from "node:fs";
+import { createServer } from "node:http";
+import { extname, join } from "node:path";
+import { after, afterEach, test } from "node:test";
+import axe from "axe-core";
+import { chromium } from "playwright-core";
+import { accessibilityDefects, textDefects } from "./measure.mjs";
+import { folder, partitura } from "./program.mjs";
+
+const WINDOWS = { laptop: { width: 1366, height: 768 }, phone: { width: 390, height: 800 } };
+const PATH = "/~lecturer/course/";
+const TYPES = { ".html": "text/html", ".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml" };
+
+partitura("gallery", "en", "--family", "raft");
+partitura("gallery", "zh", "--family", "zab", "--lang", "zh");
+
+const fileOf = (address) => join(folder, decodeURIComponent(new URL(address, "http://host").pathname.slice(PATH.length)));
+const server = createServer(({ url }, response) => {
+  if (!url.startsWith(PATH) || !existsSync(fileOf(url))) return response.writeHead(404).end();
+  response.writeHead(200, { "content-type": TYPES[extname(fileOf(url))] }).end(readFileSync(fileOf(url)));
+});
+await once(server.listen(0, "127.0.0.1"), "listening");
+const root = `http://127.0.0.1:${server.address().port}${PATH}`;
+
+const browser = await chromium.launch({ executablePath: process.env.CHROMIUM });
+const page = await browser.newPage({ reducedMotion: "reduce" });
+const errors = [];
+page.on("pageerror", (error) => errors.push(error.stack));
+page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
+page.on("request", (request) => request.url().startsWith(root) || /^(data|blob):/.test(request.url()) || errors.push(request.url()));
+afterEach(() => assert.deepEqual(errors.splice(0), []));
+after(async () => {
+  await browser.close();
+  server.close();
+});
+
+const assertNone = async (measure) => assert.deepEqual(await page.evaluate(measure), []);
+
+test("each link and picture of a page leads to a file of the site, and to its heading", async () => {
+  const pages = ["en", "zh"].flatMap((site) =>
+    readdirSync(join(folder, site)).filter((name) => name.endsWith(".html")).map((name) => `${site}/${name}`));
+  let links = 0;
+  for (const path of [...pages, "en/split-brain/raft/report.html"]) {
+    await page.goto(root + path);
+    const addresses = await page.$$eval("a[href], img", (all) => all.map((it) => it.href ?? it.src));
+    for (const address of addresses.filter((it) => !it.startsWith("https://"))) {
+      assert(address.startsWith(root) && existsSync(fileOf(address)), `${path}: ${address}`);
+      const id = decodeURIComponent(new URL(address).hash.slice(1));
+      // A player keeps its position there, as `question=1`.
+      if (id && !id.includes("=")) assert(readFileSync(fileOf(address), "utf8").includes(`id="${id}"`), address);
+      links++;
+    }
+  }
+  assert(links > 200, `${links}`);
+});
+
+for (const [name, size] of Object.entries(WINDOWS)) {
+  for (const [site, chapter] of [["en", "raft"], ["zh", "zab"]]) {
+    test(`on a ${name}, a student reads ${site}/${chapter}, answers a question and goes on`, async () => {
+      await page.setViewportSize(size);
+      await page.goto(`${root}${site}/index.html`);
+      await page.click(`#chapters h2 a[href="${chapter}.html"]`);
+      await page.waitForSelector(".questions a");
+      assert(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
+      await page.evaluate(axe.source);
+      await assertNone(accessibilityDefects);
+
+      await page.click(".questions a");
+      await page.waitForSelector("#ask");
+      assert.equal(await page.locator("#result").count(), 0);
+      if (await page.locator(".choice").count()) {
+        await page.click(".choice");
+      } else {
+        await page.fill("#number", "1");
+        await page.keyboard.press("Enter");
+      }
+      await page.waitForSelector("#result");
+      await assertNone(textDefects);
+
+      await page.click("#leave");
+      await page.click("#course .next");
+      await page.waitForSelector("#sentence");
+      await page.click("#course .chapter");
+      await page.waitForURL(new RegExp(`${chapter}\\.html`));
+    });
+  }
+}
+
+test("the search ranks as `list` does", async () => {
+  await page.goto(`${root}en/index.html`);
+  for (const words of ["split brain", "stale read", "why can a leader not commit", "snapshot", "PreVote", "脑裂"]) {
+    const { scenarios } = JSON.parse(partitura("list", words, "--family", "raft", "--format", "json"));
+    const listed = scenarios.map(({ name }) => name).filter((name) => existsSync(join(folder, "en", name)));
+    await page.fill("[name=q]", words);
+    assert(listed.length > 0, words);
+    assert.deepEqual(await page.locator("#found code").allTextContents(), listed, words);
+  }
+});

@@ -1,0 +1,114 @@
+//! Asks a process of Redis, then all that it reports, and so on.
+
+use std::collections::BTreeMap;
+
+use partitura::Problem;
+
+use super::reading::{Expected, Reading, Report};
+use crate::deployment::Address;
+use crate::running::connection::Mishap;
+use crate::running::target::Target;
+use crate::running::{MEMBERS_MAX, in_parallel, too_many_members};
+
+/// The answers of all processes. One process can have several addresses, such as a name and an IP
+/// address, or a port that is forwarded to it.
+pub(super) struct Survey {
+    given: Address,
+    answers: BTreeMap<Address, Result<Reading, Mishap>>,
+    /// What the processes say about each address.
+    reports: BTreeMap<Address, Vec<Report>>,
+    /// The address that stands for each run id.
+    names: BTreeMap<String, Address>,
+}
+
+impl Survey {
+    pub(super) fn of(target: &Target) -> Result<Self, Problem> {
+        let expected = Expected { is_sentinel: false, lacks_sentinels: true };
+        let (given, first) =
+            target.first_answer(|address| Reading::of(target, address, expected))?;
+        let mut survey = Self {
+            given: given.clone(),
+            answers: BTreeMap::new(),
+            reports: BTreeMap::new(),
+            names: BTreeMap::new(),
+        };
+        survey.add(given, Ok(first));
+        loop {
+            if survey.reports.len() > MEMBERS_MAX {
+                return Err(too_many_members());
+            }
+            let all = || survey.reports.values().flatten();
+            let lacks_sentinels =
+                !survey.given().is_sentinel() && all().all(|report| !report.is_sentinel);
+            let mut wave: Vec<Report> = all().cloned().collect();
+            wave.retain(|report| !survey.answers.contains_key(&report.address));
+            wave.dedup_by(|one, other| one.address == other.address);
+            if wave.is_empty() {
+                break;
+            }
+            let answers = in_parallel(&wave, |report| {
+                let expected = Expected { is_sentinel: report.is_sentinel, lacks_sentinels };
+                Reading::of(target, &report.address, expected)
+            });
+            for (report, answer) in wave.into_iter().zip(answers) {
+                survey.add(report.address, answer);
+            }
+        }
+        survey.choose_names();
+        Ok(survey)
+    }
+
+    fn add(&mut self, address: Address, answer: Result<Reading, Mishap>) {
+        for report in answer.iter().flat_map(Reading::reports) {
+            self.reports.entry(report.address.clone()).or_default().push(report);
+        }
+        self.answers.insert(address, answer);
+    }
+
+    /// A process is named as most of the others know it.
+    fn choose_names(&mut self) {
+        let mut addresses: Vec<&Address> = self.answers.keys().collect();
+        addresses.sort_by_key(|address| self.reports.get(*address).map_or(0, Vec::len));
+        let mut names = BTreeMap::new();
+        for address in addresses {
+            if let Ok(reading) = self.reading(address) {
+                names.insert(reading.run_id().to_owned(), address.clone());
+            }
+        }
+        self.names = names;
+    }
+
+    /// The process that the user has named.
+    pub(super) fn given(&self) -> &Reading {
+        self.answers[&self.given].as_ref().expect("a survey begins with an answer")
+    }
+
+    /// Each process once.
+    pub(super) fn readings(&self) -> impl Iterator<Item = &Reading> {
+        self.names.values().filter_map(|address| self.reading(address).ok())
+    }
+
+    pub(super) fn reading(&self, address: &Address) -> Result<&Reading, &Mishap> {
+        let answer = self.answers.get(address).ok_or(&Mishap::UnknownName)?;
+        // The given process may be out of reach at the address that the others use.
+        let mut ids = self.reports_on(address).filter_map(|report| report.id.as_deref());
+        match answer {
+            Err(_) if ids.any(|id| self.given().has_id(id)) => Ok(self.given()),
+            _ => answer.as_ref(),
+        }
+    }
+
+    /// The one address that stands for the process at this one.
+    pub(super) fn name(&self, address: &Address) -> Address {
+        let reading = self.reading(address).ok();
+        reading.and_then(|it| self.names.get(it.run_id())).unwrap_or(address).clone()
+    }
+
+    pub(super) fn is_reported_up(&self, address: &Address) -> bool {
+        self.reports_on(address).any(|report| report.is_up)
+    }
+
+    fn reports_on(&self, address: &Address) -> impl Iterator<Item = &Report> {
+        self.reports.get(address).into_iter().flatten()
+    }
+}
