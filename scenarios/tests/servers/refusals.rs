@@ -29,16 +29,16 @@ fn an_endless_reply_is_cut() {
         ("etcd", "HTTP/1.0 200 OK\r\n\r\n", "["),
     ] {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        std::thread::scope(|scope| {
-            scope.spawn(|| {
-                let (mut stream, _) = listener.accept().unwrap();
-                stream.write_all(begin.as_bytes()).unwrap();
-                let chunk = repeated.repeat(10_000);
-                while stream.write_all(chunk.as_bytes()).is_ok() {}
-            });
-            let refusal = lab.refusal(&format!("{scheme}://{}", listener.local_addr().unwrap()));
-            assert!(refusal.contains("check the port and the kind of server"), "{refusal}");
+        let address = listener.local_addr().unwrap();
+        let server = std::thread::spawn(move || {
+            let (mut stream, _) = listener.accept().unwrap();
+            stream.write_all(begin.as_bytes()).unwrap();
+            let chunk = repeated.repeat(10_000);
+            while stream.write_all(chunk.as_bytes()).is_ok() {}
         });
+        let refusal = lab.refusal(&format!("{scheme}://{address}"));
+        assert!(refusal.contains("check the port and the kind of server"), "{refusal}");
+        server.join().unwrap();
     }
 }
 

@@ -63,8 +63,6 @@ pub(super) struct Login {
 }
 
 impl Scheme {
-    const ALL: [Self; 3] = [Self::Redis, Self::Etcd, Self::ZooKeeper];
-
     pub(super) const fn name(self) -> &'static str {
         match self {
             Self::Redis => "redis",
@@ -104,10 +102,15 @@ impl Target {
         variable: &dyn Fn(&str) -> Option<String>,
     ) -> Result<Self, Problem> {
         let (word, rest) = url.split_once("://").ok_or_else(malformed)?;
-        let word = word.to_ascii_lowercase();
-        let plain = word.strip_suffix('s').unwrap_or(&word).replace("valkey", "redis");
-        let known = Scheme::ALL.into_iter().find(|scheme| scheme.name() == plain);
-        let scheme = known.ok_or_else(malformed)?;
+        let (scheme, has_tls) = match word.to_ascii_lowercase().as_str() {
+            "redis" | "valkey" => (Scheme::Redis, false),
+            "rediss" | "valkeys" => (Scheme::Redis, true),
+            "etcd" => (Scheme::Etcd, false),
+            "etcds" => (Scheme::Etcd, true),
+            "zookeeper" => (Scheme::ZooKeeper, false),
+            "zookeepers" => (Scheme::ZooKeeper, true),
+            _ => return Err(malformed()),
+        };
         let (userinfo, hosts) = rest.rsplit_once('@').unwrap_or(("", rest));
         // The number of a database, or a root of ZooKeeper, does not matter.
         let hosts = hosts.split('/').next().unwrap_or_default();
@@ -118,7 +121,7 @@ impl Target {
         }
 
         let mut credentials = credentials.clone();
-        credentials.has_tls |= word.ends_with('s');
+        credentials.has_tls |= has_tls;
         credentials.complete(scheme, userinfo, variable);
         let login = credentials.login(scheme)?;
         let sentinel_password = credentials.sentinel_password.clone();
