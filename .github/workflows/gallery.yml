@@ -17,6 +17,8 @@ jobs:
       - run: rustup toolchain install stable --profile minimal
       - run: cargo build --release --locked
       - run: target/release/partitura gallery site
+      - name: The site has at most 60 MB
+        run: find site -type f -printf '%s\n' | awk '{ bytes += $1 } END { print bytes; exit bytes > 60000000 }'
       - uses: actions/upload-pages-artifact@v5
         with:
           path: site

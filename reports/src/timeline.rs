@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use sim_engine::{Ending, EventId, EventKind, NodeId, NodeList, Trace, TraceEvent};
 
+use crate::story::words::one_line;
 use crate::story::{fault_words, words};
 
 /// An event with its text.
@@ -77,11 +78,6 @@ pub(crate) fn items(trace: &Trace) -> Vec<Item<'_>> {
 /// The description of each event that has one, without its node.
 pub fn event_words(trace: &Trace) -> BTreeMap<EventId, String> {
     items(trace).iter().map(|item| (item.event.id, item.words(&trace.node_list))).collect()
-}
-
-/// Replaces line breaks and other control characters.
-pub(crate) fn one_line(text: &str) -> String {
-    text.trim().replace(char::is_control, " ")
 }
 
 fn describe(event: &TraceEvent, trace: &Trace) -> Option<String> {

@@ -140,7 +140,11 @@ class Questions {
     player.load([run]);
     removeFuture(player.views[0]);
     if (story.at(-1)?.event === last) player.go({ run: 0, event: last, mode: "story", index: story.length });
-    else player.goToEvent(last, "event", 0);
+    else {
+      player.goToEvent(last, "event", 0);
+      // The event before the stop is often a mere timer. The next move shows a sentence again.
+      player.sentence.classList.add("incidental");
+    }
     this.told.replaceChildren(...story.map(({ text }, i) =>
       html("li", {}, button(text, () => player.goToStep(i + 1)))));
   }

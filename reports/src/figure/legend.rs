@@ -296,8 +296,5 @@ fn roles(frame: &Frame<'_>, layout: &Layout, style: BarStyle) -> Vec<&'static st
             roles.push(state.label());
         }
     }
-    // `ODOWN + election` is a case of `ODOWN`, and its bar has the whole label.
-    let all = roles.clone();
-    roles.retain(|role| role.split_once(" + ").is_none_or(|(general, _)| !all.contains(&general)));
     roles
 }

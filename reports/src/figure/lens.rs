@@ -6,7 +6,7 @@ use crate::figure::choose::{self, Chosen, Ranking, lens};
 use crate::figure::layout::{Axis, Lens, Plot};
 use crate::preset::{Density, Preset};
 use crate::story::{Window, episode, words};
-use crate::svg::{Px, Rect};
+use crate::svg::{Font, Px, Rect};
 
 /// A figure gets a lens if its usual message is narrower than this.
 const MESSAGE_MIN: Px = 110;
@@ -102,7 +102,13 @@ pub(super) fn below(overview: &Plot, axis: &Axis, lens: &mut Panel<'_>) -> Lens 
     let words = match &scene.detection {
         Some(detection) if lens.axis.is_of_steps => {
             let suspect = words::name(&scene.trace.node_list, detection.suspect);
-            format!("What each node knows about {suspect}: {length} in steps, not to scale")
+            let whole =
+                format!("What each node knows about {suspect}: {length} in steps, not to scale");
+            if Font::LABEL.width(&whole) <= axis.right - axis.left {
+                whole
+            } else {
+                format!("{length} in steps, not to scale")
+            }
         }
         Some(_) | None => format!("{length}, enlarged {limit}{factor}×"),
     };

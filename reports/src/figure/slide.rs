@@ -91,6 +91,9 @@ fn edge_after(frame: &Frame<'_>, step: &StoryStep) -> Px {
 fn remove_later(plot: &mut Plot, frame: &Frame<'_>, step: &StoryStep, edge: Px) {
     let has_happened =
         |event: &EventId| frame.scene.causes.get(event).is_some_and(|event| event.at <= step.at);
+    // Several faults can have the same time, and a step each.
+    let last = step.sources.iter().fold(step.event, |last, source| last.max(*source));
+    let is_told = |event: &EventId| has_happened(event) && *event <= last;
     let x = frame.axis.x(step.at);
     let mut tags = std::mem::take(&mut plot.tags);
     let unfinished = unfinished_spans(plot, edge);
@@ -99,7 +102,7 @@ fn remove_later(plot: &mut Plot, frame: &Frame<'_>, step: &StoryStep, edge: Px) 
         !(tells_span && unfinished.iter().any(|span| span.overlaps(tag.rect)))
     });
     tags.retain_mut(|tag| match (tag.event, tag.home) {
-        (Some(event), Home::Wall) => has_happened(&event) && tag.rect.right() <= edge,
+        (Some(event), Home::Wall) => is_told(&event) && tag.rect.right() <= edge,
         (Some(event), _) => has_happened(&event) && tag.rect.x <= edge + BEYOND / 2,
         // The name of a partition follows the edge until its place is uncovered.
         (None, Home::Wall) if has_begun(plot, tag, x) => {

@@ -5,8 +5,9 @@ use sim_engine::{EventKind, NodeId};
 
 use crate::report::Report;
 use crate::sort::Sort;
+use crate::story::words::one_line;
 use crate::story::{Story, words};
-use crate::timeline::{Item, Kind, items, one_line};
+use crate::timeline::{Item, Kind, items};
 
 /// PlantUML cuts a picture at 4,096 pixels.
 const ROWS_MAX: usize = 90;

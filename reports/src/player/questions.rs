@@ -10,8 +10,8 @@ use crate::sort::Sort;
 
 /// The questions of a run in the order of time, each with the event that it precedes.
 pub(super) fn of(report: &Report) -> Vec<(EventId, &Question)> {
-    // The explanations describe the run that the scenario expects.
-    if !report.is_met() {
+    // Their words describe the nodes, the settings and the result that the scenario has.
+    if !report.is_met() || !report.changes.is_empty() {
         return Vec::new();
     }
     let mut questions = Vec::new();

@@ -50,15 +50,12 @@ pub struct Place {
 impl Place {
     fn html(&self) -> String {
         let mut links = String::new();
-        for (class, sign, link) in [
-            ("previous", "←", &self.previous),
-            ("chapter", "↑", &self.chapter),
-            ("next", "→", &self.next),
-        ] {
+        for (class, link) in
+            [("previous", &self.previous), ("chapter", &self.chapter), ("next", &self.next)]
+        {
             if let Some(Link { path, title }) = link {
                 let [path, title] = [path, title].map(|text| escaped(text));
-                let _ =
-                    write!(links, "<a class=\"{class}\" href=\"../../{path}\">{sign} {title}</a>");
+                let _ = write!(links, "<a class=\"{class}\" href=\"../../{path}\">{title}</a>");
             }
         }
         if links.is_empty() {

@@ -1,4 +1,5 @@
-//! What the rows of a failure end with: the two things that contradict each other, or what a node waits for.
+//! What the rows of a failure end with: the two things that contradict each other, or what a
+//! node waits for.
 
 use sim_engine::{
     Ending, EventId, EventKind, Evidence, Instant, Meaning, NodeId, Operation, Reply, Trace,

@@ -96,7 +96,10 @@ mod tests {
 
     #[test]
     fn fields_lose_their_wrappers_and_name_nodes() {
-        let debug = r#"Peer(Vote { term: Term(6), to: Some(NodeId(1)), text: "a, b: c", last: At { n: 2 } })"#;
+        let debug = concat!(
+            "Peer(Vote { term: Term(6), to: Some(NodeId(1)), ",
+            r#"text: "a, b: c", last: At { n: 2 } })"#
+        );
         assert_eq!(contents(debug).unwrap(), r#"term=6 to=n2 text="a, b: c" last=At{n=2}"#);
     }
 

@@ -5,7 +5,7 @@ use sim_engine::{CrashCause, Ending, EventKind, NodeView, Operation, Reply, Stan
 use super::index::{Call, Index};
 use crate::lang::{self, fragment, translate};
 use crate::story::words;
-use crate::timeline::one_line;
+use crate::story::words::one_line;
 
 /// The label of a message.
 pub(super) fn label(sent: &TraceEvent) -> String {

@@ -13,8 +13,9 @@ use super::select::Selection;
 use super::{contents, faults};
 use crate::lang::{self, fragment, translate, translate_if_known};
 use crate::sort::Sort;
-use crate::story::{self, words};
-use crate::timeline::one_line;
+use crate::story::faults as story_faults;
+use crate::story::words;
+use crate::story::words::one_line;
 
 /// The most messages, facts, changes and writes of one step that are named.
 const SENT_MAX: usize = 3;
@@ -171,7 +172,7 @@ fn join_crashes(index: &Index<'_>, rows: Vec<Row>) -> Vec<Row> {
     for row in rows {
         let event = index.get(row.event).filter(|_| row.is_fault && row.notes.is_empty());
         group.extend(event);
-        let mut told = story::faults::told(index.trace, &group);
+        let mut told = story_faults::told(index.trace, &group);
         if event.is_some() && group.len() > 1 && told.len() == 1 {
             let first = joined.pop().expect("the group has a row");
             let clauses = vec![told.remove(0).sentence];
@@ -187,14 +188,14 @@ fn join_crashes(index: &Index<'_>, rows: Vec<Row>) -> Vec<Row> {
 /// The row of a fault, of its end, or of a command.
 fn fault<'t>(index: &Index<'t>, event: &'t TraceEvent) -> Option<Row> {
     let name = || event.node.map(|node| index.name(node));
-    let told = || story::faults::told(index.trace, &[event]).pop().map(|told| told.sentence);
+    let told = || story_faults::told(index.trace, &[event]).pop().map(|told| told.sentence);
     let sentence = match event.what {
         EventKind::Crashed { death: CrashCause::Machine, .. } => {
             format!("{} loses power.", name()?)
         }
         EventKind::Crashed { death: CrashCause::Process, .. } => format!("{} is killed.", name()?),
         EventKind::Step { ref say, .. } => match faults::command(index, event) {
-            Some((nodes, command)) => story::faults::command(index.trace, nodes, command),
+            Some((nodes, command)) => story_faults::command(index.trace, nodes, command),
             // The caption of a command has taken the place of its words.
             None if faults::is_command(event) => words::full_stop(say.as_ref()?),
             None => told()?,

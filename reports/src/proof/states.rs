@@ -10,7 +10,7 @@ use super::select::Selection;
 use crate::lang::{translate, translate_if_known};
 use crate::sort::Sort;
 use crate::story::words;
-use crate::timeline::one_line;
+use crate::story::words::one_line;
 
 const COLUMNS_MAX: usize = 3;
 const LINES_MAX: usize = 9;

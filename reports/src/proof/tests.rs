@@ -85,7 +85,7 @@ fn full_detail_adds_the_steps_off_the_paths() {
     let (mut script, _) = election_with_a_copy();
     let tick = script.timer(ms(14), "n4", "retry", 4);
     script.send(ms(14), ("n4", "n3"), ("Hint", "hint", 0), Some(tick));
-    let last = script.timer(ms(15), "n1", "lease", 2);
+    let last = script.timer(ms(15), "n1", "expiry", 2);
     let wrong = script.fact(ms(15), "n1", "served", (90, "{node} serves."), Some(last));
     let lines = account(script, 15, "n1 serves", &[wrong]);
     assert!(!has(&lines(SAFETY), "sends hint"));

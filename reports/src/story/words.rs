@@ -312,6 +312,11 @@ impl Serialize for Millis {
     }
 }
 
+/// Replaces line breaks and other control characters.
+pub(crate) fn one_line(text: &str) -> String {
+    text.trim().replace(char::is_control, " ")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

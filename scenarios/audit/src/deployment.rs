@@ -1,4 +1,4 @@
-//! A deployment as its servers or its files describe it: systems, their processes, and their settings.
+//! A deployment as its servers or its files describe it: systems, processes and settings.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

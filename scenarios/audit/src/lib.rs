@@ -4,7 +4,7 @@
 //!
 //! ```text
 //! servers ──running──┐
-//!                    ├─> Deployment ──failure──> Case ──scenario, study──> Finding ──> advice, output
+//!                    ├─> Deployment ─failure─> Case ──scenario, study──> Finding ─> advice, output
 //! files ─────read────┘
 //! ```
 //!

@@ -80,7 +80,9 @@ impl Column {
     pub(super) fn note(&self) -> String {
         let system = self.system.display();
         if !self.omitted.is_empty() {
-            let labels = self.omitted.join("; ");
+            let mut labels = self.omitted.clone();
+            labels.dedup();
+            let labels = labels.join("; ");
             format!("note: the column of {system} is too narrow for these labels: {labels}\n")
         } else if self.overlaps > 0 {
             format!("note: the column of {system} is so narrow that labels overlap\n")

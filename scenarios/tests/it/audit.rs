@@ -172,15 +172,18 @@ fn a_client_that_waits_through_a_pause_loses_writes_until_the_old_master_is_demo
 }
 
 #[test]
-fn the_answer_begins_with_the_hosts_and_ends_with_the_worst_loss() {
+fn the_answer_begins_with_the_verdict_and_ends_with_the_worst_loss() {
     let folder = folder("sentinel.conf", &spread_sentinels());
     let (code, brief) = text(&folder, "sentinel.conf");
     let lines: Vec<&str> = brief.lines().collect();
     assert_eq!(code, 0);
-    assert_eq!(lines[1], "  192.0.2.1  6379 master of orders, 26379 sentinel of orders");
-    assert_eq!(lines[5], "✓ writes resume after the loss of any one host");
-    let last = "✓ writes resume after the loss of any one host; worst loss: all unsaved writes";
-    assert!(lines.contains(&last) && lines.len() <= 45, "{brief}");
+    let survival = "✓ writes resume after the loss of any one host";
+    assert_eq!(lines[2], survival);
+    assert!(lines[3].starts_with("! the worst loss is all unsaved writes"), "{brief}");
+    assert!(brief.contains("This assumes that the servers start"), "{brief}");
+    assert!(lines.contains(&"  192.0.2.1  6379 master of orders, 26379 sentinel of orders"));
+    let last = format!("{survival}\n! worst loss: all unsaved writes\n");
+    assert!(brief.contains(&last) && lines.len() <= 45, "{brief}");
     assert!(brief.contains("With changes 1 and 2 together, no lost host stops writes"), "{brief}");
 
     let (_, full) = text(&folder, "sentinel.conf --detail full");
@@ -220,10 +223,19 @@ fn containers_survive_only_on_different_machines() {
     let services = ["a", "b", "c"].map(|name| {
         format!(
             "  {name}:\n    image: quay.io/coreos/etcd:v3.5.9\n    command: etcd --name {name} \
-             --initial-cluster a=http://a:2380,b=http://b:2380,c=http://c:2380\n"
+             --initial-cluster a=http://a:2380,b=http://b:2380,c=http://c:2380 \
+             --listen-peer-urls http://0.0.0.0:2380 \
+             --initial-advertise-peer-urls http://{name}:2380 \
+             --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://{name}:2379\n"
         )
     });
-    let folder = folder("compose.yml", &format!("services:\n{}", services.concat()));
+    let on_bridge = format!("services:\n{}  queue:\n    image: apache/kafka\n", services.concat());
+    let (code, out) = text(&folder("compose.yml", &on_bridge), "compose.yml --no-files");
+    assert!(code == 0 && out.contains("✓ writes resume after the loss of any one container"));
+    assert!(out.contains("single point of") && out.contains("services not judged: queue"), "{out}");
+
+    let overlay = "networks: {default: {driver: overlay}}\n";
+    let folder = folder("compose.yml", &format!("services:\n{}{overlay}", services.concat()));
     let of = |words: &str| audit(&folder, &format!("compose.yml --no-files {words}"));
     let is_conditional =
         |found: &Value| found["verdict"].as_str().unwrap().contains("on different machines");
@@ -236,7 +248,7 @@ fn containers_survive_only_on_different_machines() {
     assert_eq!(of("--zone m1=a,b --zone m2=c").0, 1);
 
     let (_, out) = text(&folder, "compose.yml --no-files");
-    let last = "✓ only if the 3 containers run on different machines; worst loss: none\n";
+    let last = "✓ only if the 3 containers run on different machines\n✓ no single failure loses";
     assert!(out.contains(last) && out.contains("host a goes down (or b, c)"), "{out}");
     let (_, out) = text(&folder, "compose.yml --no-files --zone m1=a --zone m2=b --zone m3=c");
     assert!(out.starts_with("etcd: 3 processes in 3 containers"), "{out}");

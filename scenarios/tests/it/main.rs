@@ -64,6 +64,7 @@ mod never_drawn;
 mod node;
 mod obstacles;
 mod other_people;
+mod outage_stories;
 mod outages;
 mod own_figures;
 mod pages;

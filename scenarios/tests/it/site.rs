@@ -48,6 +48,7 @@ fn a_wrong_selection_writes_nothing() {
         ("b.md old/b.md", "two pages would be written to `b.html`"),
         ("b.md raft-elect raft-elect", "two lessons have the name `raft-elect`"),
         ("b.md raft-elekt", "raft-elect"),
+        ("raft-elect split-brian", "split-brain"),
         ("absent.md raft-elect", "absent.md"),
     ] {
         let (code, _, err) = folder.texts(&format!("gallery site {words}"));

@@ -15,8 +15,10 @@ fn etcd_survives_one_loss_and_not_a_second() {
     for host in HOSTS {
         let line = format!(
             "etcd --name {host} --initial-cluster {members} --election-timeout 1500 \
-             --listen-peer-urls http://{host}:{peer} --initial-advertise-peer-urls http://{host}:{peer} \
-             --listen-client-urls https://{host}:{port} --advertise-client-urls https://{host}:{port} \
+             --listen-peer-urls http://{host}:{peer} \
+             --initial-advertise-peer-urls http://{host}:{peer} \
+             --listen-client-urls https://{host}:{port} \
+             --advertise-client-urls https://{host}:{port} \
              --cert-file own.crt --key-file own.key --trusted-ca-file ca.crt --client-cert-auth"
         );
         lab.start(host, &line);
@@ -75,7 +77,8 @@ fn zookeeper_survives_one_loss_and_not_a_second() {
         let words = if id == 2 { "srvr,conf" } else { "srvr" };
         let file = format!(
             "tickTime=1000\ninitLimit=20\nsyncLimit=4\ndataDir={host}\nclientPort={port}\n\
-             clientPortAddress={host}\nadmin.enableServer=false\n4lw.commands.whitelist={words}\n{servers}"
+             clientPortAddress={host}\nadmin.enableServer=false\n\
+             4lw.commands.whitelist={words}\n{servers}"
         );
         lab.write(&format!("{host}/zoo.cfg"), &file);
         lab.write(&format!("{host}/myid"), &id.to_string());

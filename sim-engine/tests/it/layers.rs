@@ -17,7 +17,8 @@ const LAYERS: [(&str, &str); 5] = [
     ),
     (
         "reports/src",
-        "sort lang svg preset report sample story timeline proof measure comparison charts \
+        "sort first_difference lang svg preset report sample story/words story/fault_words \
+         story/faults proof story timeline proof/outage measure comparison charts \
          sweep history figure/choose figure/layout figure/marks \
          figure/tables figure/concepts figure/draw figure why player formats",
     ),

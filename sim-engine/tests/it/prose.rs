@@ -115,6 +115,7 @@ fn marks_and_measurements_read_no_text() {
         let entries = ALLOWED.iter().filter(|(path, _)| {
             file.path.ends_with(&format!("reports/src/{path}"))
                 || file.path == format!("scenarios/src/{path}")
+                || file.path == format!("scenarios/{path}")
         });
         let allowed: BTreeSet<&str> = entries.flat_map(|(_, names)| names.split(' ')).collect();
         let found = readers(file);

@@ -72,8 +72,7 @@ fn of_drop<'a>(scene: &Scene<'a>, step: &'a TraceEvent) -> Option<Hindrance<'a>>
         _ => None,
     })?;
     let later = || scene.events_between(step.at, Instant::NEVER).filter(|it| it.id > step.id);
-    let end =
-        later().find(|it| matches!(&it.what, EventKind::Step { did, .. } if did == "deliver"));
+    let end = later().find(|it| scene.trace.meanings(it).contains(&Meaning::Delivers));
     let has_connections =
         later().any(|it| matches!(it.what, EventKind::Sent { link: Some(_), .. }));
     meanings.iter().any(|meaning| matches!(meaning, Meaning::HoldsUp { .. })).then(|| Hindrance {

@@ -327,8 +327,8 @@ impl Logins {
     }
 }
 
-/// Marks the essential options that are unread. Sentinels, and the members of an ensemble, are meant
-/// to have equal settings, so they get those of a peer.
+/// Marks the essential options that are unread. Sentinels, and the members of an ensemble, are
+/// meant to have equal settings, so they get those of a peer.
 fn fill_gaps(system: &mut System) {
     let model = system.kind.model();
     let has_peers = |process: &Process| model.is_ensemble() || process.role == Role::Sentinel;

@@ -23,11 +23,16 @@ pub(super) fn declare<A>(steps: &[Step<A>], trace: &mut Trace) {
         let EventKind::Step { step, meant, did, .. } = &event.what else { continue };
         let planned = usize::try_from(*step).ok().and_then(|step| steps.get(step));
         let Some(Action::Direct(rule)) = planned.map(|step| &step.action) else { continue };
-        let stopped = stopped_by(&filter(rule, meant), &trace.events[index + 1..]);
-        if rule.action == FilterAction::Deliver || stopped.is_empty() {
+        let mut meanings = trace.meanings(event).to_vec();
+        if rule.action == FilterAction::Deliver {
+            meanings.push(Meaning::Delivers);
+            trace.declare(index, meanings);
             continue;
         }
-        let mut meanings = trace.meanings(event).to_vec();
+        let stopped = stopped_by(&filter(rule, meant), &trace.events[index + 1..]);
+        if stopped.is_empty() {
+            continue;
+        }
         meanings.push(Meaning::Fault { begins: clause(did, rule, &stopped), ends: None });
         // A trace does not show when another filter ends.
         if rule.action == FilterAction::Drop && rule.count.is_none() {

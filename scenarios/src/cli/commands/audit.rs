@@ -146,7 +146,12 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
         }
     };
     let target = target(arguments)?;
-    let name = target.as_ref().map_or_else(|| folder::stem(&paths[0]), Target::name);
+    // The audit of a saved file writes to the same folder, so both print the same commands.
+    let name = match (&target, &arguments.servers.save) {
+        (Some(_), Some(saved)) => folder::stem(&saved.to_string_lossy()),
+        (Some(target), None) => target.name(),
+        (None, _) => folder::stem(&paths[0]),
+    };
     let name = format!("audit-{name}");
     let usual = || folder::of_run(name.trim_end_matches('-'), sets, None);
     let folder = arguments.out.clone().unwrap_or_else(usual);

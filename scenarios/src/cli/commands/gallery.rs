@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use partitura::document::Problem;
 
+use crate::catalog;
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::language::LanguageArguments;
 use crate::cli::site::{self, Outline};
@@ -29,12 +30,24 @@ pub(crate) struct GalleryArguments {
 pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
     let folder = &arguments.folder;
     folder::check_path(folder)?;
+    if let Some(lesson) = folder.to_str().and_then(catalog::find)
+        && !arguments.words.iter().any(|word| word == lesson.name)
+    {
+        let what = format!("`{}` is a lesson, but the first argument is the folder", lesson.name);
+        let hint = format!("write `partitura gallery site {}`", lesson.name);
+        return Err(Problem::new(what).hint(hint));
+    }
     let translations = arguments.language.load()?;
     let _language = translations.enter(None);
     let outline = Outline::of(&arguments.words, arguments.family.as_deref())?;
     let built = site::build(&outline, &translations)?;
     for (path, _) in built.files.iter() {
-        input::check_not_read(&folder.join(path))?;
+        let target = folder.join(path);
+        input::check_not_read(&target)?;
+        if target.is_dir() {
+            let what = format!("cannot write `{}`: it is a folder", target.display());
+            return Err(Problem::new(what).hint("remove it, or choose another folder".to_owned()));
+        }
     }
     built.files.write(folder).map_err(|error| io_problem(folder, &error))?;
     let out = format!("{}\n", folder.join("index.html").display());

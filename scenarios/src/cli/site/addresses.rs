@@ -31,6 +31,8 @@ pub(super) enum Target {
 #[derive(Debug, Default)]
 pub(super) struct Addresses {
     pages: BTreeSet<String>,
+    /// The names of a user's pages, by the whole paths of their files.
+    sources: BTreeMap<PathBuf, String>,
     /// By the name of a lesson.
     lessons: BTreeMap<String, LessonAddresses>,
     /// The files that the texts use, by their paths on the site.
@@ -52,6 +54,12 @@ impl Addresses {
         let mut addresses = Self::default();
         addresses.pages.insert("index".to_owned());
         addresses.pages.extend(outline.parts.iter().map(|part| part.name.clone()));
+        let pages = outline.parts.iter().filter_map(|part| part.page.as_ref());
+        for page in pages.chain(&outline.front).filter(|page| !page.is_of_course) {
+            if let Ok(path) = Path::new(&page.path).canonicalize() {
+                addresses.sources.insert(path, page_name(&page.path));
+            }
+        }
         for chapter in chapters {
             for Lesson { exhibit, .. } in &chapter.lessons {
                 let name = &exhibit.name;
@@ -78,8 +86,9 @@ impl Addresses {
         if page.is_of_course {
             return self.in_course(&resolved(&page.path, file), fragment);
         }
-        let name = page_name(&decoded(file));
-        if is_page(file) && self.pages.contains(&name) {
+        let linked = Path::new(&page.path).with_file_name("").join(decoded(file));
+        let name = linked.canonicalize().ok().and_then(|path| self.sources.get(&path));
+        if let Some(name) = name {
             return Target::Address(format!("{name}.html{fragment}"));
         }
         let _infallible = writeln!(

@@ -12,8 +12,14 @@ use super::outline::Page;
 
 /// The headings below which the site lists the questions of the players.
 const EXERCISES: [&str; 2] = ["Exercises", "习题"];
-/// The HTML that a text can use. Each is written exactly so, which excludes attributes.
-const TAGS: [&str; 5] = ["<details>", "</details>", "<summary>", "</summary>", "<br>"];
+/// The HTML that a text can use: each opening tag with its closing one. They are written exactly
+/// so, which excludes other attributes.
+const TAGS: [(&str, Option<&str>); 4] = [
+    ("<details>", Some("</details>")),
+    ("<details open>", Some("</details>")),
+    ("<summary>", Some("</summary>")),
+    ("<br>", None),
+];
 
 /// A converted page, without its title.
 #[derive(Debug)]
@@ -27,10 +33,28 @@ pub(super) struct Text {
 }
 
 fn parser(page: &Page) -> Parser<'_> {
-    let options = Options::ENABLE_TABLES
-        | Options::ENABLE_STRIKETHROUGH
-        | Options::ENABLE_YAML_STYLE_METADATA_BLOCKS;
-    Parser::new_ext(&page.text, options)
+    let options =
+        Options::ENABLE_TABLES | Options::ENABLE_STRIKETHROUGH | Options::ENABLE_FOOTNOTES;
+    Parser::new_ext(&page.text[front_matter_length(&page.text)..], options)
+}
+
+/// The length of the `name: value` lines between two `---` with which a file begins. Elsewhere,
+/// `---` is a rule.
+fn front_matter_length(text: &str) -> usize {
+    let mut lines = text.split_inclusive('\n');
+    let Some(opening) = lines.next().filter(|line| line.trim_end() == "---") else { return 0 };
+    let mut length = opening.len();
+    for line in lines {
+        length += line.len();
+        if line.trim_end() == "---" {
+            return length;
+        }
+        let is_of_yaml = line.contains(':') || line.starts_with([' ', '-']);
+        if !is_of_yaml {
+            break;
+        }
+    }
+    0
 }
 
 /// The text of the first heading of the first level.
@@ -57,10 +81,13 @@ pub(super) fn convert(page: &Page, addresses: &mut Addresses) -> Result<Text, Pr
         sections: Vec::new(),
         exercises: None,
         lessons: Vec::new(),
+        open_tags: Vec::new(),
     };
+    let skipped = front_matter_length(&page.text);
     for (event, range) in parser(page).into_offset_iter() {
-        converter.add(event).map_err(|problem| located(problem, page, range.start))?;
+        converter.add(event).map_err(|problem| located(problem, page, skipped + range.start))?;
     }
+    converter.close_tags();
     let Converter { mut events, sections, exercises, .. } = converter;
     let exercises = exercises.map(|position| written(events.split_off(position)));
     Ok(Text { sections, first: written(events), exercises })
@@ -83,6 +110,8 @@ struct Converter<'p, 'a> {
     exercises: Option<usize>,
     /// The lessons that the text has named so far.
     lessons: Vec<String>,
+    /// The closing tag of each element of HTML that has begun.
+    open_tags: Vec<&'static str>,
 }
 
 impl<'p> Converter<'p, '_> {
@@ -132,7 +161,11 @@ impl<'p> Converter<'p, '_> {
         while let Some(start) = rest.find('<') {
             self.events.push(Event::Text(rest[..start].to_owned().into()));
             rest = &rest[start..];
-            if let Some(tag) = TAGS.into_iter().find(|tag| rest.starts_with(tag)) {
+            if let Some((tag, closing)) = TAGS.into_iter().find(|(tag, _)| rest.starts_with(tag)) {
+                self.events.push(Event::InlineHtml(tag.into()));
+                self.open_tags.extend(closing);
+                rest = &rest[tag.len()..];
+            } else if let Some(tag) = self.open_tags.pop_if(|tag| rest.starts_with(*tag)) {
                 self.events.push(Event::InlineHtml(tag.into()));
                 rest = &rest[tag.len()..];
             } else if rest.starts_with("<!--") {
@@ -143,6 +176,13 @@ impl<'p> Converter<'p, '_> {
             }
         }
         self.events.push(Event::Text(rest.to_owned().into()));
+    }
+
+    /// An element that a text leaves open must not enclose what the site adds.
+    fn close_tags(&mut self) {
+        while let Some(tag) = self.open_tags.pop() {
+            self.events.push(Event::InlineHtml(tag.into()));
+        }
     }
 
     fn begin_link(&mut self, target: Target) {
@@ -205,6 +245,9 @@ impl<'p> Converter<'p, '_> {
             return;
         }
         let level = level.max(HeadingLevel::H2);
+        if level == HeadingLevel::H2 {
+            self.close_tags();
+        }
         let title = words_of(&inside);
         let id = self.new_id(&title);
         let heading = Tag::Heading {
@@ -293,7 +336,8 @@ mod tests {
 
     #[test]
     fn html_stays_text_except_for_a_folded_solution() {
-        let text = "<script>x</script>\n\nA <b onclick=\"x\">b</b> <!-- note -->[c](javascript:x)\n\n\
+        let text = "<script>x</script>\n\nA <b onclick=\"x\">b</b> \
+                    <!-- note -->[c](javascript:x)\n\n\
                     <details><summary>Why</summary>\n\nSo.\n\n</details>\n";
         let html = converted(text).first;
         assert!(html.contains("&lt;script&gt;x") && html.contains("A &lt;b onclick"), "{html}");
@@ -308,6 +352,20 @@ mod tests {
         assert_eq!(paths, ["#a-b", "#exercises", "#a-b-1"]);
         assert!(text.first.ends_with("Exercises</h2>\n") && !text.first.contains("Week"));
         assert!(text.exercises.unwrap().starts_with("<p>Do it."));
+    }
+
+    #[test]
+    fn only_the_begin_of_a_file_is_front_matter() {
+        let text = "---\ntitle: A\n---\nOne\n\n---\n## Two: b\n\n---\nThree[^1]\n\n[^1]: Four";
+        let html = converted(text).first;
+        assert!(["One", "Two", "Three", "Four"].iter().all(|word| html.contains(word)), "{html}");
+        assert!(!html.contains("title"), "{html}");
+    }
+
+    #[test]
+    fn each_element_ends_before_the_next_section() {
+        let html = converted("</details>\n\n<details open>\n\nA\n\n## B\n").first;
+        assert!(html.starts_with("&lt;/details&gt;") && html.contains("</details>\n<h2"), "{html}");
     }
 
     #[test]

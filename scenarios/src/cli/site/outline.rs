@@ -64,7 +64,11 @@ impl Outline {
     pub(in crate::cli) fn of(words: &[String], family: Option<&str>) -> Result<Self, Problem> {
         account::check_no_folder(words)?;
         let has_file = words.iter().any(|word| is_page(word) || is_scenario_file(word));
-        let are_names = words.len() > 1 && words.iter().all(|word| Scenario::load(word).is_ok());
+        let is_name = |word: &String| Scenario::load(word).is_ok();
+        // Beside a name, a word with a hyphen is a misspelled one.
+        let are_names = words.len() > 1
+            && words.iter().any(is_name)
+            && words.iter().all(|word| is_name(word) || word.contains('-'));
         if !has_file && !are_names {
             return Self::of_catalog(words, family);
         }

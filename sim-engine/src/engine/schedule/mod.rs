@@ -22,7 +22,7 @@ use super::Simulation;
 use crate::engine::queue::Kind;
 use crate::engine::step::code;
 use crate::id::{EventId, NodeId};
-use crate::network::Filter;
+use crate::network::{Filter, FilterAction};
 use crate::protocol::invariants::Window;
 use crate::protocol::node::{Node, Payload, Timer, TimerLimit};
 use crate::scenario::faults::Fault;
@@ -151,7 +151,7 @@ impl<N: Node> Simulation<N> {
         }
         let changed = if is_complete { self.apply_action(&step.action, event) } else { 0 };
         if is_complete
-            && matches!(&step.action, Action::Direct(rule) if rule.action == crate::FilterAction::Hold)
+            && matches!(&step.action, Action::Direct(rule) if rule.action == FilterAction::Hold)
         {
             self.note_hold(step_index);
         }

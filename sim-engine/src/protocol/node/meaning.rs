@@ -466,6 +466,9 @@ pub enum Meaning {
         /// The receivers; all if `None`.
         to: Option<Vec<NodeId>>,
     },
+    /// Step of a scenario: messages that an earlier step drops can arrive again.
+    #[doc(hidden)]
+    Delivers,
     /// Fault: its description, as clauses without initial capital and full stop.
     Fault {
         /// At its begin.

@@ -179,7 +179,8 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         if is_running && let Some(limit) = self.reverted.limit_of(sentinel.master().node) {
             return Err(violation.exempt_if(true, limit));
         }
-        if is_demoted && self.lacks_replica && self.reverted.is_overruled(sentinel.master().node) {
+        let is_overruled = is_demoted && self.reverted.is_overruled(sentinel.master().node);
+        if is_overruled && self.lacks_replica && overlap.is_none() {
             return Err(violation.exempt_if(true, OVERRULED));
         }
         let address = end.node_list().address(sentinel.master().node);

@@ -135,7 +135,8 @@ fn sentinels_of_compose_are_read_in_all_their_forms() {
             \n      printf \"%s\\n\" \"sentinel down-after-milliseconds shop 700\" >> s;\
             \n      redis-sentinel s'",
         "image: redis\n    entrypoint:\n    - sh\n    - -c\n    - |\
-            \n      until getent hosts main; do sleep 1; done\n      IP=$$(getent hosts main | awk '{print $$1}')\
+            \n      until getent hosts main; do sleep 1; done\
+            \n      IP=$$(getent hosts main | awk '{print $$1}')\
             \n      cat > s <<END\n      sentinel monitor shop $$IP 6379 2\
             \n      sentinel down-after-milliseconds shop 700\n      END\n      redis-sentinel s",
     ] {
