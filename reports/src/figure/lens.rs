@@ -104,7 +104,8 @@ pub(super) fn below(overview: &Plot, axis: &Axis, lens: &mut Panel<'_>) -> Lens 
             let suspect = words::name(&scene.trace.node_list, detection.suspect);
             let whole =
                 format!("What each node knows about {suspect}: {length} in steps, not to scale");
-            if Font::LABEL.width(&whole) <= axis.right - axis.left {
+            let (left, right) = axis.edges();
+            if Font::LABEL.width(&whole) <= right - left {
                 whole
             } else {
                 format!("{length} in steps, not to scale")

@@ -95,7 +95,7 @@ pub struct StoryStep {
     /// What `sign` names.
     pub(crate) fault: Option<Sign>,
     /// The events whose meanings say what the caption is about.
-    sources: Vec<EventId>,
+    pub(crate) sources: Vec<EventId>,
     /// The node that is the subject of its caption.
     subject: Option<NodeId>,
     /// True if its caption tells how often the like of its event occurs.

@@ -124,6 +124,7 @@ fn replicas_with_priority_0_are_not_promoted_although_config_is_hidden() {
         let log = |host: &&str| lab.read(&format!("{host}-{sentinel}.log"));
         HOSTS.iter().map(log).any(|log| log.contains("-failover-abort-no-good-slave"))
     });
+    assert!(lab.audit(&address).verdict().starts_with("✕ writes are already stopped"));
 }
 
 #[test]
@@ -188,4 +189,15 @@ fn a_wrong_password_and_another_kind_of_server_are_refused() {
         let refusal = lab.refusal(&words);
         assert!(refusal.contains(message) && refusal.contains(&server), "{refusal}");
     }
+}
+
+#[test]
+fn a_master_without_free_memory_has_stopped() {
+    let mut lab = Lab::new("full");
+    let port = free_port();
+    start_server(&mut lab, HOSTS[0], port, &format!("maxmemory 1\nrequirepass {SECRET}"));
+    assert!(ask(&lab, HOSTS[0], port, &format!("-a {SECRET} SET x 1")).contains("OOM"));
+    let audit = lab.audit_as_is(&format!("redis://{}:{port} -a {SECRET}", HOSTS[0]));
+    assert!(audit.verdict().starts_with("✕ writes are already stopped"), "{}", audit.verdict());
+    lab.refusal(&format!("redis:/:{SECRET}@{}:{port}", HOSTS[0]));
 }

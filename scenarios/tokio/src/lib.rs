@@ -34,6 +34,7 @@ mod process;
 mod program;
 mod remote;
 mod runtime;
+pub mod task;
 mod watchdog;
 
 pub use disk::{Disk, Record};

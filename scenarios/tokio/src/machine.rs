@@ -2,14 +2,15 @@
 //!
 //! Tasks run on one thread. The locks only make their handles `Send`, as `tokio::spawn` requires.
 
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use partitura::cluster::hosting::{self, Link, LinkAction};
+use partitura::cluster::hosting::{self, Findings, Link, LinkAction};
 use partitura::cluster::{Call, Context, Crash, Reply, Request};
 use partitura::sim_engine::{Rng, RngPurpose};
 
 use crate::disk::{Record, Records, Value};
-use crate::fs::Files;
+use crate::fs::{Files, Survivors};
 use crate::inbox::Inbox;
 use crate::net::Sockets;
 use crate::packet::Packet;
@@ -18,6 +19,8 @@ use crate::remote::Calls;
 
 /// The messages and records of one step. More mean a loop that would fill the memory.
 const EFFECTS_MAX: usize = 100_000;
+/// A socket that has ended never lets its task wait, so more calls than this mean a loop.
+const FUTILE_CALLS_MAX: u32 = 100_000;
 
 pub(crate) struct Machine {
     pub(crate) id: u64,
@@ -35,6 +38,8 @@ pub(crate) struct Machine {
     pub(crate) term: Lock<Option<u64>>,
     /// Those of the current step, in order.
     pub(crate) effects: Lock<Vec<Effect>>,
+    /// The reads and writes of the current step on sockets that have ended.
+    futile_calls: Lock<u32>,
     rng: Lock<Rng>,
 }
 
@@ -53,12 +58,17 @@ pub(crate) enum Effect {
 }
 
 impl Machine {
-    pub(crate) fn boot(cx: &mut Context<Process>, disk: &[Record]) -> Self {
+    pub(crate) fn boot(cx: &mut Context<Process>, disk: &[Record], findings: &Findings) -> Self {
         let mut rng = Rng::new(cx.random(u64::MAX), RngPurpose::Choice, 0);
         let mut effects = Vec::new();
-        let power_failure = (cx.last_crash() == Some(Crash::Machine)).then(|| rng.bits());
-        let files = Files::recover(disk, power_failure, &mut effects);
         let run = hosting::run(cx);
+        let survivors = match (cx.last_crash(), run.file_state) {
+            (Some(Crash::Machine), Some(number)) => Some(Survivors::Numbered(number)),
+            (Some(Crash::Machine), None) => Some(Survivors::Drawn { seed: rng.bits() }),
+            _ => None,
+        };
+        let (files, states) = Files::recover(disk, survivors, &mut effects);
+        findings.file_states.fetch_max(states, Ordering::Relaxed);
         Self {
             id: cx.id(),
             roles: run.roles.to_vec(),
@@ -73,6 +83,7 @@ impl Machine {
             exposed: Lock::default(),
             term: Lock::default(),
             effects: Lock::new(effects),
+            futile_calls: Lock::default(),
             rng: Lock::new(rng),
         }
     }
@@ -89,6 +100,21 @@ impl Machine {
             "the tasks cause {EFFECTS_MAX} effects without a wait"
         );
         effects.push(effect);
+    }
+
+    pub(crate) fn begin_step(&self) {
+        *self.futile_calls.lock() = 0;
+    }
+
+    /// Counts a read or a write on a socket that has ended.
+    pub(crate) fn count_futile_call(&self) {
+        let mut count = self.futile_calls.lock();
+        *count += 1;
+        assert!(
+            *count < FUTILE_CALLS_MAX,
+            "the tasks use a closed socket {FUTILE_CALLS_MAX} times without a wait; a read of 0 \
+             bytes is the end of the stream"
+        );
     }
 
     /// A number in `0..n`.

@@ -25,6 +25,7 @@ impl Debug for Packet {
             }
             Content::Segment(Segment::Data(bytes)) => write!(f, "{}", bytes.escape_ascii()),
             Content::Segment(Segment::Fin) => f.write_str("FIN"),
+            Content::Segment(Segment::Reset) => f.write_str("RST"),
             Content::Segment(Segment::Credit(bytes)) => write!(f, "window +{bytes}"),
         }
     }

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use partitura::cluster::hosting::{
-    self, Link, LinkAction, LinkEvent, Port, without_swallowed_panics,
+    self, Findings, Link, LinkAction, LinkEvent, Port, without_swallowed_panics,
 };
 use partitura::cluster::{Call, Context, Request, Server};
 
-use crate::deterministic;
+use crate::deterministic::{self, Watch};
 use crate::disk::{Record, Stored, Value, among};
 use crate::fs::FileRecord;
 use crate::machine::{Effect, Entered, Machine};
@@ -32,6 +32,7 @@ pub struct Process {
     /// `None` only while it is dropped.
     runtime: Option<Runtime>,
     pulse: Arc<Pulse>,
+    findings: Arc<Findings>,
 }
 
 impl Debug for Process {
@@ -66,7 +67,11 @@ impl Process {
             let _entered = Entered::new(machine);
             let _watched = self.pulse.step(now);
             deterministic::set_clocks(now, hosting::wall_clock(cx));
-            if let Some(time) = runtime.run(now, || input(machine)) {
+            machine.begin_step();
+            let watch = Watch::begin(machine.id, &self.findings.escape);
+            let wake = runtime.run(now, || input(machine));
+            drop(watch);
+            if let Some(time) = wake {
                 cx.wake_at(time);
             }
             let effects = std::mem::take(&mut *machine.effects.lock());
@@ -116,8 +121,9 @@ impl Server for Process {
         let pulse = Pulse::watched(&program.test, run.seed, cx.id());
         deterministic::set_clocks(cx.now(), hosting::wall_clock(cx));
         let runtime = Runtime::new(cx.now(), cx.random(u64::MAX));
-        let machine = Arc::new(Machine::boot(cx, &disk));
-        let mut process = Self { machine, runtime: Some(runtime), pulse };
+        let machine = Arc::new(Machine::boot(cx, &disk, &program.findings));
+        let findings = Arc::clone(&program.findings);
+        let mut process = Self { machine, runtime: Some(runtime), pulse, findings };
         process.step(cx, |machine| {
             tokio::spawn((program.start)(Node(Arc::clone(machine))));
         });

@@ -6,11 +6,14 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use partitura::cluster::Cluster;
-use partitura::cluster::hosting::{self, Guest};
+use partitura::cluster::hosting::{self, Findings, Guest};
 
 use crate::deterministic;
 use crate::node::Node;
 use crate::process::Process;
+
+const UNWATCHED: &str = "threads, real files and real sockets can change this result; \
+                         `partitura_tokio::deterministic!();` notices them on Linux";
 
 /// Returns a test of this number of servers. Each runs `main` when it starts, and after each crash.
 ///
@@ -25,11 +28,16 @@ where
         Box::pin(async move { running.await.check() })
     };
     let test = std::thread::current().name().unwrap_or_default().to_owned();
+    let findings = Arc::<Findings>::default();
+    let program = Program { start: Box::new(start), test, findings: Arc::clone(&findings) };
+    let isolate = deterministic::isolation();
     let guest = Guest {
         name: type_name::<F>().trim_end_matches("::{{closure}}"),
-        main: Arc::new(Program { start: Box::new(start), test }),
+        main: Arc::new(program),
         cure: cure(),
-        isolate: deterministic::isolation(),
+        isolate,
+        caveat: if isolate.is_none() { Some(UNWATCHED) } else { None },
+        findings,
     };
     hosting::cluster(servers, guest)
 }
@@ -58,6 +66,7 @@ pub(crate) struct Program {
     pub(crate) start: Box<dyn Fn(Node) -> Task + Send + Sync>,
     /// The name of the test.
     pub(crate) test: String,
+    pub(crate) findings: Arc<Findings>,
 }
 
 /// Names the sources of chance that this build leaves open, the most common ones first.

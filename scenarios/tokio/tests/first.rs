@@ -1,11 +1,11 @@
 //! A register on n1, which n2 and n3 reach by remote calls.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use partitura_tokio::{Key, Method, Node, Operation, Reply, Request, TestError};
-use tokio::time::timeout;
+use tokio::time::{Duration, timeout};
 
+partitura_tokio::deterministic!();
 const EXECUTE: Method<Operation, Reply> = Method::new("execute");
 
 async fn server(node: Node) {

@@ -248,6 +248,14 @@ impl Group {
                 "check `sentinel rename-command` for `SLAVEOF`, `CONFIG`, `CLIENT` and `EXEC`";
             provided(clause, cure, Supports::Success);
         }
+        // A Sentinel does not reveal as which user it logs in.
+        let logins = self.members.iter().filter_map(|member| member.logins.as_ref());
+        let mut accounts = logins.flat_map(|logins| logins.users.iter().flatten());
+        if self.kind == Kind::Sentinel && accounts.any(|it| it.is_on && !it.has_all_commands) {
+            let clause = format!("the ACL user of the Sentinels of {name} may run a failover");
+            let cure = "check in `ACL LIST` that it has `+slaveof`, `+multi` and `+exec`";
+            provided(clause, cure, Supports::Success);
+        }
         let lacks_logins = |member: &Member| {
             let is_server = matches!(member.role, Duty::Master { .. } | Duty::Replica { .. });
             is_server && member.state == State::Up && member.logins.is_none()

@@ -1,7 +1,7 @@
 //! The address of a running server, with the passwords and certificates that it needs.
 
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use partitura::Problem;
 use percent_encoding::percent_decode_str;
@@ -91,7 +91,9 @@ impl Scheme {
 impl Target {
     /// True if an argument is meant as an address, and not as a path.
     pub fn is_address(argument: &str) -> bool {
-        argument.contains("://")
+        // The error for a missing file would quote the password of a mistyped address.
+        let has_password = argument.split_once('@').is_some_and(|(login, _)| login.contains(':'));
+        argument.contains("://") || (has_password && !Path::new(argument).exists())
     }
 
     /// Reads `SCHEME://[[USER]:PASSWORD@]HOST[:PORT][,HOST[:PORT]...]`. Options win over the

@@ -74,8 +74,26 @@ pub(super) fn read(target: &Target) -> Result<Snapshot, Problem> {
         }
     }
     add_readings(target, &addresses, &mut readings);
+    check_roles(&listed, &addresses, &readings)?;
     let group = Group { version, ..group(&listed, &addresses, &readings) };
     Ok(Snapshot::new(vec![group], target.is_in_pod))
+}
+
+/// Each member has its own list. If they differ, the members count different quorums.
+fn check_roles(
+    listed: &[Listed],
+    addresses: &[Address],
+    readings: &Readings,
+) -> Result<(), Problem> {
+    for (member, address) in listed.iter().zip(addresses) {
+        let Ok(reading) = &readings[address] else { continue };
+        if reading.mode != "standalone" && member.is_observer != (reading.mode == "observer") {
+            let what = format!("the members disagree on whether {address} is an observer");
+            let hint = "give all members the same `server.ID` lines and a matching `peerType`";
+            return Err(Problem::new(what).hint(hint.to_owned()));
+        }
+    }
+    Ok(())
 }
 
 fn add_readings(target: &Target, addresses: &[Address], readings: &mut Readings) {

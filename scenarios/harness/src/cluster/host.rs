@@ -34,6 +34,8 @@ pub(super) type HostNode = ServiceNode<Host>;
 pub(super) struct Config {
     client_retry: Duration,
     client_give_up: Duration,
+    /// See [`Run::file_state`](super::hosting::Run::file_state). Only `explore` sets it.
+    file_state: Option<u64>,
     /// `None` until the run is built.
     #[serde(skip)]
     pub(super) program: Option<Program>,
@@ -55,6 +57,7 @@ impl Default for Config {
         Self {
             client_retry: Duration::millis(30),
             client_give_up: Duration::millis(300),
+            file_state: None,
             program: None,
             main: None,
             seed: 0,
@@ -128,9 +131,9 @@ impl Service for Host {
     }
 
     fn boot(cx: &Cx<'_, Self>, disk: &Disk) -> Self {
-        let lost_power = cx.node_list().is_powered_off(cx.id());
-        let crash = if lost_power { Crash::Machine } else { Crash::Process };
         let config = cx.config();
+        let lost_power = cx.node_list().is_powered_off(cx.id()) || config.file_state.is_some();
+        let crash = if lost_power { Crash::Machine } else { Crash::Process };
         let situation = Situation {
             id: server_id(cx.id()),
             servers: servers(cx.node_list()).last().map_or(0, server_id),
@@ -140,6 +143,7 @@ impl Service for Host {
             seed: config.seed,
             mutant: config.mutant,
             main: config.main.clone(),
+            file_state: config.file_state,
         };
         let program = config.program.expect("each run is built with it");
         let written = disk.changes();

@@ -1,7 +1,8 @@
 //! What the crate `partitura-tokio` needs beyond the public API. It can change in any release.
 
 use std::any::Any;
-use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 pub use sim_engine::Disconnection;
@@ -29,6 +30,18 @@ pub struct Guest {
     /// The likely cure for a run that does not repeat.
     pub cure: String,
     pub isolate: Option<Isolate>,
+    /// What this build cannot notice. Each test says it once.
+    pub caveat: Option<&'static str>,
+    pub findings: Arc<Findings>,
+}
+
+/// What the runs of a guest tell their test. No run reads it.
+#[derive(Debug, Default)]
+pub struct Findings {
+    /// The first call that has left the simulation, in words.
+    pub escape: Arc<OnceLock<String>>,
+    /// The most states in which a power failure could have left the files of a server.
+    pub file_states: AtomicU64,
 }
 
 /// A test of servers that run a program.
@@ -46,6 +59,8 @@ pub struct Run<'c> {
     /// The role of each server.
     pub roles: &'c [&'static str],
     pub main: Option<&'c Arc<dyn Any + Send + Sync>>,
+    /// If each crash is a power failure for the files: the number of the state that it leaves.
+    pub file_state: Option<u64>,
 }
 
 pub fn run<S: Server>(cx: &Context<S>) -> Run<'_> {
@@ -55,6 +70,7 @@ pub fn run<S: Server>(cx: &Context<S>) -> Run<'_> {
         mutant: situation.mutant.map(|mutant| mutant.0),
         roles: &situation.roles,
         main: situation.main.as_ref(),
+        file_state: situation.file_state,
     }
 }
 

@@ -36,13 +36,14 @@ use std::fmt;
 use std::marker::PhantomData;
 use std::ops::{Range, RangeInclusive};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
 
 use serde_json::{Value, json};
 
 use crate::document::Problem;
 use crate::failure::failure_files;
 use crate::run::{Registry, without};
-use crate::test::{Test, running_test};
+use crate::test::{Test, note, running_test};
 use calls::CallKind;
 use checks::{Closure, When};
 use model::Model;
@@ -53,6 +54,9 @@ use setup::{Setup, check_name};
 const CURE: &str = "the servers use randomness, a clock or an order that is not in the seed, such \
     as `rand::rng`, `Instant::now` or the order of a `HashMap`; use `Context::random` and \
     `Context::now`; messages and records are compared by their `Debug`";
+
+/// Each state of the files costs `explore` a whole search.
+const FILE_STATES_MAX: u64 = 32;
 
 /// A test of several servers of one type, under random faults.
 #[must_use = "a test does nothing until `run` is called"]
@@ -221,6 +225,7 @@ impl<S: Server> Cluster<S> {
     /// For each violated invariant, the error has a minimized schedule, the path of its figure, and
     /// the command that repeats it. A seed that does not repeat its run is an error, too.
     pub fn run(&self) -> Result<(), TestError> {
+        self.note_caveat();
         self.test(&self.scenario(), &self.sets)?.run()
     }
 
@@ -233,7 +238,40 @@ impl<S: Server> Cluster<S> {
         // One builder can serve `run`, too.
         let is_of_chaos = |change: &&String| change.split(['.', '=']).next() == Some("chaos");
         let sets: Vec<String> = self.sets.iter().filter(|set| !is_of_chaos(set)).cloned().collect();
-        self.test(&scenario, &sets)?.explore(faults)
+        self.note_caveat();
+        let Some(findings) = self.setup.guest.as_ref().map(|guest| &guest.findings) else {
+            return self.test(&scenario, &sets)?.explore(faults);
+        };
+        findings.file_states.store(0, Ordering::Relaxed);
+        self.test(&scenario, &sets)?.explore(faults)?;
+
+        // A search can reach a crash with more states than the earlier ones have seen.
+        let states = || findings.file_states.load(Ordering::Relaxed);
+        if states() <= 1 {
+            return Ok(());
+        }
+        let mut tried = 0;
+        while tried < states().min(FILE_STATES_MAX) {
+            scenario["systems"][0]["config"] = json!({ "file_state": tried });
+            self.test(&scenario, &sets)?.without_notes().explore(faults)?;
+            tried += 1;
+        }
+        let all = states();
+        let covered = format!(
+            "each crash was also tried as a power failure that keeps or loses each unsynced file \
+             and name, in {tried} of {all} states; no write was cut"
+        );
+        if tried < all {
+            return Err(TestError::Undecided { open: vec![covered] });
+        }
+        note("files", &covered);
+        Ok(())
+    }
+
+    fn note_caveat(&self) {
+        if let Some(caveat) = self.setup.guest.as_ref().and_then(|guest| guest.caveat) {
+            note("not watched", caveat);
+        }
     }
 
     /// Replays the failure files in a folder; see [`Test::regressions`].
@@ -254,6 +292,9 @@ impl<S: Server> Cluster<S> {
         let cure = self.setup.guest.as_ref().map_or(CURE, |guest| &guest.cure);
         let scenario = scenario.with_sets(sets)?;
         let mut test = Test::of_code(&scenario, cure).seeds(self.seeds.clone());
+        if let Some(guest) = &self.setup.guest {
+            test = test.ending_with(&guest.findings.escape);
+        }
         if let Some(mutant) = self.mutant {
             test = test.mutant(mutant);
         }
@@ -310,6 +351,10 @@ impl<S: Server> Cluster<S> {
                 "within": "1800ms",
             },
         });
+        // The other crashes are power failures, or need a step. Neither closes an idle socket.
+        if let (Some(_), Some(kinds)) = (guest, scenario["chaos"]["kinds"].as_array_mut()) {
+            kinds.push(json!("kill-process"));
+        }
         if let Some(expectation) = self.setup.expectation() {
             scenario["expect"] = expectation;
         }

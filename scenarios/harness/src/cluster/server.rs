@@ -164,6 +164,7 @@ pub(super) struct Situation {
     pub(super) mutant: Option<Mutant>,
     /// That of the [guest](super::hosting::Guest).
     pub(super) main: Option<Arc<dyn Any + Send + Sync>>,
+    pub(super) file_state: Option<u64>,
 }
 
 /// What a server has done in a step.

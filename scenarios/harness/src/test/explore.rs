@@ -38,13 +38,14 @@ impl Test {
                 results.add(Judgment::Undecided, vec![open.to_owned()]);
             }
             let explored = search.run(&workers, &|_| ())?;
+            self.check_escape()?;
             let mut sentences = vec![explored.statement()];
             sentences.extend(explored.open());
             if let Some(panic) = &explored.total.panic {
                 sentences.push(panic.message.clone());
                 sentences.extend(explored.schedule(&panic.faults));
             }
-            if explored.judgment() == Judgment::Met {
+            if explored.judgment() == Judgment::Met && self.has_notes {
                 note(system, &explored.statement());
                 explored.notes().iter().for_each(|(heading, text)| note(heading, text));
             }

@@ -17,6 +17,7 @@ pub use verdict::TestError;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Once;
+use std::sync::{Arc, OnceLock};
 
 use reports::sweep::SweepSummary;
 
@@ -53,6 +54,9 @@ pub struct Test {
     out: PathBuf,
     /// If the servers are real code, which may have randomness of its own: what helps against it.
     cure: Option<String>,
+    /// The first call with which such code has left the simulation.
+    escape: Option<Arc<OnceLock<String>>>,
+    has_notes: bool,
 }
 
 impl Test {
@@ -65,11 +69,32 @@ impl Test {
             randomizes: false,
             out: PathBuf::from(OUT),
             cure: None,
+            escape: None,
+            has_notes: true,
         }
     }
 
     pub(crate) fn of_code(scenario: &Scenario, cure: &str) -> Self {
         Self { cure: Some(cure.to_owned()), ..Self::new(scenario) }
+    }
+
+    /// Lets the test end as soon as this has a value.
+    pub(crate) fn ending_with(self, escape: &Arc<OnceLock<String>>) -> Self {
+        Self { escape: Some(Arc::clone(escape)), ..self }
+    }
+
+    /// A search that passes prints nothing.
+    pub(crate) fn without_notes(self) -> Self {
+        Self { has_notes: false, ..self }
+    }
+
+    /// After an escape, no result follows from the seed, so none is reported.
+    fn check_escape(&self) -> Result<(), TestError> {
+        let Some(escape) = self.escape.as_ref().and_then(|escape| escape.get()) else {
+            return Ok(());
+        };
+        let unmet = escape.lines().map(str::to_owned).collect();
+        Err(TestError::Failed { unmet, failures: vec![], schedules: vec![] })
     }
 
     const fn is_of_code(&self) -> bool {
@@ -127,6 +152,7 @@ impl Test {
                 failing.push(seed.clone());
                 Ok(())
             })?;
+            self.check_escape()?;
             sweep.judge(&mut summary, &self.seeds, Extent::Whole, &workers)?;
             summary.notes().iter().for_each(|sentence| note(&summary.label(), sentence));
             results.add(summary.expectation, sentences(&summary));
@@ -179,7 +205,9 @@ impl Test {
             let depth = if position < compared { Depth::Contents } else { Depth::Labels };
             repeatable::difference(&prepared, seed, depth)
         };
-        let Some(mut unmet) = (0..).zip(seeds).find_map(difference) else { return Ok(()) };
+        let found = (0..).zip(seeds).find_map(difference);
+        self.check_escape()?;
+        let Some(mut unmet) = found else { return Ok(()) };
         unmet.push(format!("hint: {cure}"));
         Err(TestError::Failed { unmet, failures: vec![], schedules: vec![] })
     }
@@ -233,7 +261,7 @@ fn catch_panics() {
 
 /// Prints what a test that passes has to say. `cargo test -- --show-output` shows it.
 #[expect(clippy::print_stderr, reason = "the test harness captures this macro")]
-fn note(subject: &str, sentence: &str) {
+pub(crate) fn note(subject: &str, sentence: &str) {
     eprintln!("note: {subject}: {sentence}");
 }
 

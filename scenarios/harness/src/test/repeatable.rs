@@ -12,7 +12,11 @@ const ATTEMPTS_MAX: usize = 10;
 /// Runs a seed twice at this depth. Returns sentences on the first difference, if there is one.
 pub(super) fn difference(prepared: &Prepared, seed: u64, depth: Depth) -> Option<Vec<String>> {
     let outcome = || at_depth(depth, || run(prepared, seed, Recording::Nothing).outcome);
-    if outcome().digest == outcome().digest {
+    let first = outcome().digest;
+    let second = outcome().digest;
+    // The first run can fill a static, and a `HashMap` in it shifts the keys of all later maps.
+    let is_settled = || (0..ATTEMPTS_MAX).all(|_| outcome().digest == second);
+    if first == second || is_settled() {
         return None;
     }
     let trace = || at_depth(Depth::Contents, || run(prepared, seed, Recording::Everything).trace);

@@ -1,6 +1,6 @@
 //! `partitura audit`: tries every failure of a deployment.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 use indicatif::{ProgressBar, ProgressStyle};
@@ -160,6 +160,10 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
     }
     let translations = arguments.language.load()?;
     let snapshot = target.as_ref().map(Target::read).transpose().map_err(wrapped)?;
+    // The simulation can take minutes, and the file is of use without it.
+    if let (Some(path), Some(snapshot)) = (&arguments.servers.save, &snapshot) {
+        save(path, snapshot)?;
+    }
     let input = snapshot.as_ref().map_or(Input::Files(paths), Input::Servers);
     advice::before_long_work();
     let style = ProgressStyle::with_template("{bar:32} {pos} of {len} failures {msg}");
@@ -178,7 +182,7 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
         folder: &folder,
         missing_files: arguments.no_files.then(|| command(arguments, target.as_ref())),
     };
-    write(&output, arguments, snapshot.as_ref())?;
+    write(&output, arguments)?;
     let out = match arguments.format {
         Format::Text => localize(&output.text(arguments.detail == Detail::Full)),
         Format::Json => output.json(),
@@ -218,15 +222,14 @@ fn target(arguments: &AuditArguments) -> Result<Option<Target>, Problem> {
     Target::new(address, &credentials, &variable).map(Some)
 }
 
-fn write(
-    output: &Output<'_>,
-    arguments: &AuditArguments,
-    snapshot: Option<&Snapshot>,
-) -> Result<(), Problem> {
+fn save(path: &Path, snapshot: &Snapshot) -> Result<(), Problem> {
     let mut drafts = Drafts::default();
-    if let (Some(path), Some(snapshot)) = (&arguments.servers.save, snapshot) {
-        drafts.add(path, snapshot.text()).map_err(|error| io_problem(path, &error))?;
-    }
+    drafts.add(path, snapshot.text()).map_err(|error| io_problem(path, &error))?;
+    drafts.keep().map_err(|(path, error)| io_problem(&path, &error))
+}
+
+fn write(output: &Output<'_>, arguments: &AuditArguments) -> Result<(), Problem> {
+    let mut drafts = Drafts::default();
     if let Some(path) = &arguments.junit {
         input::check_not_read(path)?;
         drafts.add(path, output.junit()).map_err(|error| io_problem(path, &error))?;

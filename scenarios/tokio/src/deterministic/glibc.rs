@@ -86,14 +86,14 @@ fn on_fresh_thread(seed: u64, run: &mut dyn FnMut()) {
 }
 
 /// A function of glibc that the macro hides. `OnceLock` would call `syscall`.
-struct Hidden(&'static CStr, AtomicPtr<c_void>);
+pub(super) struct Hidden(&'static CStr, AtomicPtr<c_void>);
 
 impl Hidden {
-    const fn new(name: &'static CStr) -> Self {
+    pub(super) const fn new(name: &'static CStr) -> Self {
         Self(name, AtomicPtr::new(ptr::null_mut()))
     }
 
-    fn address(&self) -> *mut c_void {
+    pub(super) fn address(&self) -> *mut c_void {
         let mut address = self.1.load(Ordering::Relaxed);
         if address.is_null() {
             // SAFETY: the name ends with a zero.

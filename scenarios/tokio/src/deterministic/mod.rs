@@ -1,11 +1,16 @@
-//! The macro that lets the clocks and the entropy of `std` follow the seed. Only its expansion may
-//! use the items of this module.
+//! The macro that lets the clocks and the entropy of `std` follow the seed, and that notices what
+//! leaves the simulation. Only its expansion may use the items of this module.
 
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+pub mod escapes;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 pub mod glibc;
 
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
-pub(crate) use glibc::{isolation, set_clocks};
+pub(crate) use {
+    escapes::Watch,
+    glibc::{isolation, set_clocks},
+};
 
 #[cfg(not(all(target_os = "linux", target_env = "gnu")))]
 pub(crate) const fn isolation() -> Option<partitura::cluster::hosting::Isolate> {
@@ -15,11 +20,25 @@ pub(crate) const fn isolation() -> Option<partitura::cluster::hosting::Isolate> 
 #[cfg(not(all(target_os = "linux", target_env = "gnu")))]
 pub(crate) const fn set_clocks(_: std::time::Duration, _: std::time::Duration) {}
 
+#[cfg(not(all(target_os = "linux", target_env = "gnu")))]
+pub(crate) struct Watch;
+
+#[cfg(not(all(target_os = "linux", target_env = "gnu")))]
+impl Watch {
+    pub(crate) const fn begin(_: u64, _: &std::sync::OnceLock<String>) -> Self {
+        Self
+    }
+}
+
 /// Lets `Instant`, `SystemTime`, the order of a `HashMap` and `rand` follow the seed in all runs of
 /// this test binary. Write it once, outside of any function.
 ///
-/// It defines the functions `clock_gettime`, `getrandom` and `syscall` of C, and each run gets a
-/// fresh thread. On all other threads, they call those of the system. It works on Linux with glibc,
+/// A server that starts a thread, writes or syncs a real file, or opens a real socket then ends its
+/// test with the call and its place.
+///
+/// It defines these functions of C, and each run gets a fresh thread: `clock_gettime`, `getrandom`,
+/// `syscall`, `pthread_create`, `write`, `writev`, `pwrite64`, `fsync`, `fdatasync`, `bind` and
+/// `connect`. On all other threads, they call those of the system. It works on Linux with glibc,
 /// and does nothing elsewhere.
 ///
 /// ```
@@ -33,7 +52,26 @@ macro_rules! deterministic {
         const _: () = {
             use ::std::ffi::{c_int, c_long, c_uint, c_void};
 
+            use $crate::deterministic::escapes::{
+                Start, iovec, off64_t, pthread_attr_t, pthread_t, sockaddr, socklen_t,
+            };
             use $crate::deterministic::glibc;
+
+            $crate::watched_functions! {
+                pthread_create(
+                    thread: *mut pthread_t,
+                    options: *const pthread_attr_t,
+                    start: Start,
+                    input: *mut c_void
+                ) -> c_int;
+                write(descriptor: c_int, bytes: *const c_void, size: usize) -> isize;
+                writev(descriptor: c_int, parts: *const iovec, count: c_int) -> isize;
+                pwrite64(file: c_int, bytes: *const c_void, size: usize, at: off64_t) -> isize;
+                fsync(descriptor: c_int) -> c_int;
+                fdatasync(descriptor: c_int) -> c_int;
+                bind(descriptor: c_int, address: *const sockaddr, size: socklen_t) -> c_int;
+                connect(descriptor: c_int, address: *const sockaddr, size: socklen_t) -> c_int;
+            }
 
             #[unsafe(no_mangle)]
             unsafe extern "C" fn clock_gettime(clock: c_int, time: *mut glibc::timespec) -> c_int {
@@ -67,4 +105,17 @@ macro_rules! deterministic {
             }
         };
     };
+}
+
+/// Defines functions of C that call those of the same name in `escapes`.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! watched_functions {
+    ($($name:ident($($argument:ident: $type:ty),*) -> $result:ty;)*) => {$(
+        #[unsafe(no_mangle)]
+        unsafe extern "C" fn $name($($argument: $type),*) -> $result {
+            // SAFETY: the caller keeps the contract of the function of C.
+            unsafe { $crate::deterministic::escapes::$name($($argument),*) }
+        }
+    )*};
 }

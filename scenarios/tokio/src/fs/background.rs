@@ -4,6 +4,7 @@
 use std::io;
 use std::time::Duration;
 
+use super::errors::numbered;
 use super::files::Session;
 use crate::machine::{Machine, current};
 
@@ -11,7 +12,7 @@ use crate::machine::{Machine, current};
 const OPERATIONS_PER_SLOW: u64 = 8;
 
 /// Lets other tasks go first, as a system call on another thread does.
-pub(super) async fn pause(machine: &Machine) {
+pub(crate) async fn pause(machine: &Machine) {
     if machine.is_one_in(OPERATIONS_PER_SLOW) {
         tokio::time::sleep(Duration::from_nanos(1)).await;
     } else if machine.is_one_in(2) {
@@ -33,7 +34,7 @@ pub(super) async fn call<T: Send + 'static>(
     let machine = current("fs");
     detached(async move {
         pause(&machine).await;
-        operation(&mut Session::of(&machine))
+        operation(&mut Session::of(&machine)).map_err(numbered)
     })
     .await
 }

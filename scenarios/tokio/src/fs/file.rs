@@ -10,7 +10,7 @@ use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncSeek, AsyncWrite, ReadBuf};
 
 use super::background::pause;
-use super::handle::Handle;
+use super::handle::{CALL_BYTES_MAX, Handle};
 use super::listing::Metadata;
 use super::options::OpenOptions;
 use super::tree::Inode;
@@ -24,6 +24,8 @@ use crate::node::Node;
 pub struct File {
     handle: Arc<Handle>,
     last_write: Arc<Lock<LastWrite>>,
+    /// True if a read has waited for its turn, and has not yet returned.
+    has_begun_read: bool,
 }
 
 #[derive(Debug, Default)]
@@ -37,7 +39,11 @@ struct LastWrite {
 impl File {
     pub(super) fn new(node: Node, inode: Inode, path: PathBuf, options: OpenOptions) -> Self {
         let handle = Handle { node, inode, path, options, position: Lock::default() };
-        Self { handle: Arc::new(handle), last_write: Arc::default() }
+        Self::of(Arc::new(handle))
+    }
+
+    fn of(handle: Arc<Handle>) -> Self {
+        Self { handle, last_write: Arc::default(), has_begun_read: false }
     }
 
     /// Opens a file or a directory for reading.
@@ -88,7 +94,7 @@ impl File {
     /// Returns another handle with the same position.
     pub async fn try_clone(&self) -> io::Result<Self> {
         poll_fn(|cx| self.poll_idle(cx)).await;
-        Ok(Self { handle: Arc::clone(&self.handle), last_write: Arc::default() })
+        Ok(Self::of(Arc::clone(&self.handle)))
     }
 
     pub(super) fn content(&self) -> io::Result<Vec<u8>> {
@@ -98,6 +104,22 @@ impl File {
     pub(super) async fn write_whole(&self, bytes: &[u8]) -> io::Result<()> {
         pause(&self.handle.node.0).await;
         self.handle.write(bytes)
+    }
+
+    /// Keeps the file busy until another task has run. That one writes the bytes, if there are any.
+    fn begin(&self, bytes: Option<Vec<u8>>) {
+        self.last_write.lock().is_under_way = true;
+        let handle = Arc::clone(&self.handle);
+        let last_write = Arc::clone(&self.last_write);
+        tokio::spawn(async move {
+            pause(&handle.node.0).await;
+            let mut last = last_write.lock();
+            if let Some(bytes) = bytes {
+                last.error = handle.write(&bytes).err();
+            }
+            last.is_under_way = false;
+            last.waiting.wake();
+        });
     }
 
     fn poll_idle(&self, cx: &Context<'_>) -> Poll<()> {
@@ -112,11 +134,19 @@ impl File {
 
 impl AsyncRead for File {
     fn poll_read(
-        self: Pin<&mut Self>,
+        mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        self.poll_idle(cx).map(|()| self.handle.read(buffer))
+        ready!(self.poll_idle(cx));
+        // Tokio reads on another thread, so `select!` can cancel each read.
+        if !self.has_begun_read {
+            self.has_begun_read = true;
+            self.begin(None);
+            return self.last_write.lock().waiting.add(cx);
+        }
+        self.has_begun_read = false;
+        Poll::Ready(self.handle.read(buffer))
     }
 }
 
@@ -127,16 +157,8 @@ impl AsyncWrite for File {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         ready!(self.poll_written(cx))?;
-        self.last_write.lock().is_under_way = true;
-        let file = Self { handle: self.handle.clone(), last_write: self.last_write.clone() };
-        let copy = bytes.to_vec();
-        tokio::spawn(async move {
-            let result = file.write_whole(&copy).await;
-            let mut last = file.last_write.lock();
-            last.is_under_way = false;
-            last.error = result.err();
-            last.waiting.wake();
-        });
+        let bytes = &bytes[..bytes.len().min(CALL_BYTES_MAX)];
+        self.begin(Some(bytes.to_vec()));
         Poll::Ready(Ok(bytes.len()))
     }
 

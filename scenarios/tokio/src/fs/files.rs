@@ -5,8 +5,8 @@ use std::path::Path;
 use std::sync::{Arc, MutexGuard};
 
 use super::record::{FileRecord, Kind};
-use super::recovery::Recovery;
-use super::tree::{Change, Inode, Slot, Tree};
+use super::recovery::{Recovery, Survivors};
+use super::tree::{Change, Inode, Slot, Tree, names_directory};
 use crate::disk::{Record, Stored};
 use crate::machine::{Effect, Machine};
 
@@ -20,21 +20,24 @@ pub(crate) struct Files {
 }
 
 impl Files {
-    /// `power_failure` is a seed, if the machine has just had one.
+    /// `power_failure` is `None` unless the machine has just had one. Also returns the number of
+    /// states in which one can leave these files.
     pub(crate) fn recover(
         disk: &[Record],
-        power_failure: Option<u64>,
+        power_failure: Option<Survivors>,
         effects: &mut Vec<Effect>,
-    ) -> Self {
+    ) -> (Self, u64) {
         let mut recovery = Recovery::default();
         disk.iter().filter_map(Record::of_file).for_each(|record| recovery.replay(record));
-        if let Some(seed) = power_failure.filter(|_| !recovery.unsynced.is_empty()) {
-            effects.extend(loss(&recovery.lose_power(seed)).map(Effect::Note));
-            effects.push(written("check the file system".to_owned(), Kind::PowerFailure { seed }));
+        let states = recovery.states();
+        if let Some(survivors) = power_failure.filter(|_| !recovery.unsynced.is_empty()) {
+            effects.extend(loss(&recovery.lose_power(survivors)).map(Effect::Note));
+            effects
+                .push(written("check the file system".to_owned(), Kind::PowerFailure(survivors)));
             // What this process finds must survive the next power failure.
             effects.push(Effect::HoldUntilDurable);
         }
-        Self { tree: recovery.visible, last_inode: recovery.last_inode }
+        (Self { tree: recovery.visible, last_inode: recovery.last_inode }, states)
     }
 }
 
@@ -78,12 +81,12 @@ impl<'m> Session<'m> {
 
     fn taken(&self, path: &Path) -> io::Result<(Slot, Inode)> {
         let slot = self.tree().slot(path)?;
-        let inode = self.tree().get(&slot).ok_or(ErrorKind::NotFound)?;
-        Ok((slot, inode))
+        Ok((slot, self.tree().find(path)?))
     }
 
     fn free(&self, path: &Path) -> io::Result<Slot> {
-        if self.tree().find(path).is_ok() {
+        // Without a slash at its end, the path also finds a file.
+        if self.tree().find(path.components().as_path()).is_ok() {
             return Err(ErrorKind::AlreadyExists.into());
         }
         self.tree().slot(path)
@@ -91,6 +94,9 @@ impl<'m> Session<'m> {
 
     pub(super) fn create(&mut self, path: &Path, is_directory: bool) -> io::Result<Inode> {
         let slot = self.free(path)?;
+        if names_directory(path) && !is_directory {
+            return Err(ErrorKind::IsADirectory.into());
+        }
         self.files.last_inode += 1;
         let inode = Inode { number: self.files.last_inode, is_directory };
         self.change(format!("create {}", path.display()), Change::Link { slot, inode });
@@ -129,12 +135,13 @@ impl<'m> Session<'m> {
     pub(super) fn rename(&mut self, source: &Path, target: &Path) -> io::Result<()> {
         let from = self.tree().slot(source)?;
         let to = self.tree().slot(target)?;
-        let inode = self.tree().get(&from).ok_or(ErrorKind::NotFound)?;
+        let inode = self.tree().find(source)?;
         let is_above = |inode: Inode, path: &Path| {
             let parent = path.parent().unwrap_or(path);
             self.tree().walk(parent).is_ok_and(|way| way.contains(&inode))
         };
         let refusal = match self.tree().get(&to) {
+            _ if names_directory(target) && !inode.is_directory => Some(ErrorKind::NotADirectory),
             _ if is_above(inode, target) => Some(ErrorKind::InvalidInput),
             None => None,
             Some(old) if old == inode => return Ok(()),

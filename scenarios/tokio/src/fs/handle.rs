@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use tokio::io::ReadBuf;
 
+use super::errors::numbered;
 use super::files::{Session, written};
 use super::listing::Metadata;
 use super::options::OpenOptions;
@@ -15,6 +16,8 @@ use crate::node::Node;
 
 /// The length of a file at most: its content is in memory.
 const BYTES_MAX: usize = 256 << 20;
+/// The most that tokio reads or writes in one call.
+pub(super) const CALL_BYTES_MAX: usize = 2 << 20;
 
 #[derive(Debug)]
 pub(super) struct Handle {
@@ -58,7 +61,7 @@ impl Handle {
         if !self.options.read {
             return Err(io::Error::other("the file is not open for reading"));
         }
-        if self.inode.is_directory { Err(ErrorKind::IsADirectory.into()) } else { Ok(()) }
+        if self.inode.is_directory { Err(numbered(ErrorKind::IsADirectory.into())) } else { Ok(()) }
     }
 
     pub(super) fn content(&self) -> io::Result<Vec<u8>> {
@@ -72,7 +75,7 @@ impl Handle {
         let content = session.tree().content(self.inode);
         let mut position = self.position.lock();
         let start = usize::try_from(*position).unwrap_or(usize::MAX).min(content.len());
-        let count = buffer.remaining().min(content.len() - start);
+        let count = buffer.remaining().min(content.len() - start).min(CALL_BYTES_MAX);
         buffer.put_slice(&content[start..start + count]);
         *position += wide(count);
         Ok(())

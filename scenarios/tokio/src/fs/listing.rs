@@ -4,8 +4,10 @@
 use std::ffi::OsString;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use std::task::{Context, Poll};
 
 use super::background::pause;
+use super::errors::numbered;
 use super::files::Session;
 use super::handle::wide;
 use super::tree::{Inode, Tree};
@@ -16,9 +18,9 @@ pub async fn read_dir(path: impl AsRef<Path>) -> io::Result<ReadDir> {
     let machine = current("fs");
     pause(&machine).await;
     let session = Session::of(&machine);
-    let directory = session.tree().find(path.as_ref())?;
+    let directory = session.tree().find(path.as_ref()).map_err(numbered)?;
     if !directory.is_directory {
-        return Err(ErrorKind::NotADirectory.into());
+        return Err(numbered(ErrorKind::NotADirectory.into()));
     }
     let mut entries = Vec::new();
     for (name, inode) in session.tree().entries(directory) {
@@ -37,6 +39,11 @@ impl ReadDir {
     /// Returns the next entry, or `None` after the last one.
     pub async fn next_entry(&mut self) -> io::Result<Option<DirEntry>> {
         Ok(self.0.pop())
+    }
+
+    /// Polls [`next_entry`](Self::next_entry).
+    pub fn poll_next_entry(&mut self, _: &mut Context<'_>) -> Poll<io::Result<Option<DirEntry>>> {
+        Poll::Ready(Ok(self.0.pop()))
     }
 }
 

@@ -23,6 +23,7 @@
 //! There are no symbolic links, permissions or times.
 
 mod background;
+mod errors;
 mod file;
 mod files;
 mod handle;
@@ -33,14 +34,16 @@ mod recovery;
 mod tree;
 
 use std::io::{self, ErrorKind};
-use std::path::Path;
+use std::path::{Component, Path, PathBuf};
 
+pub(crate) use background::pause;
 use background::{call, detached};
 pub use file::File;
 pub(crate) use files::Files;
 pub use listing::{DirEntry, FileType, Metadata, ReadDir, read_dir};
 pub use options::OpenOptions;
 pub(crate) use record::FileRecord;
+pub(crate) use recovery::Survivors;
 
 /// Returns the content of a file.
 pub async fn read(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
@@ -125,5 +128,48 @@ pub async fn try_exists(path: impl AsRef<Path>) -> io::Result<bool> {
     match metadata(path).await {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
         other => other.map(|_| true),
+    }
+}
+
+/// Returns the path of a file from the root, without `.` and `..`.
+pub async fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
+    metadata(&path).await?;
+    let mut whole = PathBuf::from("/");
+    for component in path.as_ref().components() {
+        match component {
+            Component::Normal(name) => whole.push(name),
+            Component::ParentDir => _ = whole.pop(),
+            Component::CurDir | Component::RootDir | Component::Prefix(_) => {}
+        }
+    }
+    Ok(whole)
+}
+
+/// Stands for `tokio::fs::DirBuilder`.
+#[derive(Debug, Default)]
+pub struct DirBuilder {
+    is_recursive: bool,
+}
+
+impl DirBuilder {
+    /// Returns a builder that creates one directory.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Also creates the directories above it, and accepts one that exists.
+    pub const fn recursive(&mut self, recursive: bool) -> &mut Self {
+        self.is_recursive = recursive;
+        self
+    }
+
+    /// Does nothing: there are no permissions.
+    pub const fn mode(&mut self, _mode: u32) -> &mut Self {
+        self
+    }
+
+    /// Creates the directory.
+    pub async fn create(&self, path: impl AsRef<Path>) -> io::Result<()> {
+        if self.is_recursive { create_dir_all(path).await } else { create_dir(path).await }
     }
 }

@@ -2,6 +2,7 @@
 
 use std::fmt::{self, Debug};
 
+use super::recovery::Survivors;
 use super::tree::{Change, Inode, SECTOR};
 use crate::packet::excerpt;
 
@@ -16,10 +17,8 @@ pub(crate) struct FileRecord {
 pub(super) enum Kind {
     Change(Change),
     Sync(Inode),
-    /// The seed chooses the changes that have survived it, in the same way at each later boot.
-    PowerFailure {
-        seed: u64,
-    },
+    /// Each later boot chooses the same survivors.
+    PowerFailure(Survivors),
 }
 
 impl FileRecord {

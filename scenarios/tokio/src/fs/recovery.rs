@@ -7,9 +7,20 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use partitura::sim_engine::{Rng, RngPurpose};
 
+use super::handle::wide;
 use super::record::{FileRecord, Kind};
 use super::tree::{Change, Inode, SECTOR, Tree};
 use crate::machine::random_index;
+
+/// Chooses the unsynced changes that survive a power failure.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Survivors {
+    Drawn {
+        seed: u64,
+    },
+    /// One of the [states](Recovery::states). A greater number begins again with the first.
+    Numbered(u64),
+}
 
 #[derive(Default)]
 pub(super) struct Recovery<'d> {
@@ -32,7 +43,7 @@ impl<'d> Recovery<'d> {
                 self.unsynced.push((record, change));
             }
             Kind::Sync(inode) => self.persist(|_, change| change.owners().contains(inode)),
-            Kind::PowerFailure { seed } => drop(self.lose_power(*seed)),
+            Kind::PowerFailure(survivors) => drop(self.lose_power(*survivors)),
         }
     }
 
@@ -53,13 +64,62 @@ impl<'d> Recovery<'d> {
         }
     }
 
-    /// Returns the operations that are lost, wholly or in part, oldest first.
-    pub(super) fn lose_power(&mut self, seed: u64) -> Vec<&'d FileRecord> {
-        let mut rng = Rng::new(seed, RngPurpose::Choice, 0);
+    /// The positions of the unsynced changes of each file and directory.
+    fn changes_by_inode(&self) -> BTreeMap<Inode, Vec<usize>> {
         let mut changes_of: BTreeMap<Inode, Vec<usize>> = BTreeMap::new();
         for (index, (_, change)) in self.unsynced.iter().enumerate() {
             changes_of.entry(change.owners()[0]).or_default().push(index);
         }
+        changes_of
+    }
+
+    /// For each inode, the changes up to which it can survive, if it survives at all. A file keeps
+    /// all of them. A directory keeps the changes of its names in their order.
+    fn possible_ends(&self) -> Vec<Vec<usize>> {
+        let mut ends = Vec::new();
+        for (inode, mut changes) in self.changes_by_inode() {
+            if !inode.is_directory {
+                changes.drain(..changes.len() - 1);
+            }
+            ends.push(changes);
+        }
+        ends
+    }
+
+    /// The number of ways to keep or lose each unsynced file and name.
+    pub(super) fn states(&self) -> u64 {
+        let choices = self.possible_ends().into_iter().map(|ends| wide(ends.len()) + 1);
+        choices.fold(1, u64::saturating_mul)
+    }
+
+    /// Returns the operations that are lost, wholly or in part, oldest first.
+    pub(super) fn lose_power(&mut self, survivors: Survivors) -> Vec<&'d FileRecord> {
+        let lost = match survivors {
+            Survivors::Drawn { seed } => self.keep_drawn(seed),
+            Survivors::Numbered(number) => self.keep_numbered(number),
+        };
+        self.visible = self.durable.clone();
+        lost.into_iter().map(|(record, _)| record).collect()
+    }
+
+    /// The number has a digit for each inode, and the digit 0 keeps nothing.
+    fn keep_numbered(&mut self, mut number: u64) -> Vec<(&'d FileRecord, &'d Change)> {
+        let mut last_survivors = BTreeSet::new();
+        for ends in self.possible_ends() {
+            let choices = wide(ends.len()) + 1;
+            let digit = usize::try_from(number % choices).expect("it is at most a length");
+            number /= choices;
+            if digit > 0 {
+                last_survivors.insert(ends[digit - 1]);
+            }
+        }
+        self.persist(|index, _| last_survivors.contains(&index));
+        std::mem::take(&mut self.unsynced)
+    }
+
+    fn keep_drawn(&mut self, seed: u64) -> Vec<(&'d FileRecord, &'d Change)> {
+        let mut rng = Rng::new(seed, RngPurpose::Choice, 0);
+        let mut changes_of = self.changes_by_inode();
         // Half of the inodes lose all. The others were written back up to some change.
         changes_of.retain(|_, _| rng.below(2) == 0);
         let any_of = |changes: &Vec<usize>| changes[random_index(&mut rng, changes.len())];
@@ -73,8 +133,7 @@ impl<'d> Recovery<'d> {
                 self.keep_remnants(owner, record, &mut rng);
             }
         }
-        self.visible = self.durable.clone();
-        lost.into_iter().map(|(record, _)| record).collect()
+        lost
     }
 
     /// Sometimes keeps a part of the lost changes of a file, of which `next` is the oldest.

@@ -14,6 +14,8 @@ pub(super) struct Inode {
 
 /// The bytes that a disk writes wholly or not at all.
 pub(super) const SECTOR: usize = 512;
+/// The longest name of a file, in bytes.
+const NAME_BYTES_MAX: usize = 255;
 
 const ROOT: Inode = Inode { number: 0, is_directory: true };
 
@@ -119,11 +121,17 @@ impl Tree {
         if path.as_os_str().is_empty() {
             return Err(ErrorKind::NotFound.into());
         }
-        Ok(*self.walk(path)?.last().expect("the root stays"))
+        check_names(path)?;
+        let inode = *self.walk(path)?.last().expect("the root stays");
+        if names_directory(path) && !inode.is_directory {
+            return Err(ErrorKind::NotADirectory.into());
+        }
+        Ok(inode)
     }
 
     /// The place of a path in its directory, taken or not.
     pub(super) fn slot(&self, path: &Path) -> io::Result<Slot> {
+        check_names(path)?;
         let (Some(parent), Some(name)) = (path.parent(), path.file_name()) else {
             // It is the root or ends with `..`, so it is a directory that cannot be changed.
             return Err(self.find(path).err().unwrap_or_else(|| ErrorKind::ResourceBusy.into()));
@@ -134,4 +142,20 @@ impl Tree {
         }
         Ok(Slot { directory, name: name.to_owned() })
     }
+}
+
+/// True for `a/` and `a/.`, which `Path` does not tell from `a`.
+pub(super) fn names_directory(path: &Path) -> bool {
+    let bytes = path.as_os_str().as_encoded_bytes();
+    bytes.ends_with(b"/") || bytes.ends_with(b"/.")
+}
+
+fn check_names(path: &Path) -> io::Result<()> {
+    if path.as_os_str().as_encoded_bytes().contains(&0) {
+        return Err(io::Error::new(ErrorKind::InvalidInput, "the path has a NUL byte"));
+    }
+    if path.iter().any(|name| name.len() > NAME_BYTES_MAX) {
+        return Err(ErrorKind::InvalidFilename.into());
+    }
+    Ok(())
 }

@@ -12,16 +12,26 @@ const NETWORK: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 0);
 pub trait ToSocketAddrs {
     #[doc(hidden)]
     fn resolve(&self) -> io::Result<SocketAddr>;
+
+    /// At least one address.
+    #[doc(hidden)]
+    fn resolve_all(&self) -> io::Result<Vec<SocketAddr>> {
+        Ok(vec![self.resolve()?])
+    }
 }
 
 /// Returns the address of a name.
 pub async fn lookup_host(host: impl ToSocketAddrs) -> io::Result<impl Iterator<Item = SocketAddr>> {
-    host.resolve().map(std::iter::once)
+    host.resolve_all().map(Vec::into_iter)
 }
 
 impl<T: ToSocketAddrs + ?Sized> ToSocketAddrs for &T {
     fn resolve(&self) -> io::Result<SocketAddr> {
         (**self).resolve()
+    }
+
+    fn resolve_all(&self) -> io::Result<Vec<SocketAddr>> {
+        (**self).resolve_all()
     }
 }
 
@@ -38,10 +48,14 @@ macro_rules! without_names {
 without_names!(SocketAddr, SocketAddrV4, SocketAddrV6);
 without_names!((IpAddr, u16), (Ipv4Addr, u16), (Ipv6Addr, u16));
 
-/// Only the first address counts: a server has one.
+/// A connection tries each address. Elsewhere, only the first one counts.
 impl ToSocketAddrs for [SocketAddr] {
     fn resolve(&self) -> io::Result<SocketAddr> {
         self.first().copied().ok_or_else(|| invalid("could not resolve to any address"))
+    }
+
+    fn resolve_all(&self) -> io::Result<Vec<SocketAddr>> {
+        self.resolve().map(|_| self.to_vec())
     }
 }
 

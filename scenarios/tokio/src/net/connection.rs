@@ -7,6 +7,7 @@ use std::net::SocketAddr;
 use std::task::{Context, Poll};
 
 use partitura::cluster::hosting::{Disconnection, Link, LinkAction};
+use tokio::time::Instant;
 
 use crate::inbox::Waiting;
 use crate::machine::{Effect, Lock, Machine};
@@ -24,6 +25,8 @@ pub(crate) enum Segment {
     Data(Vec<u8>),
     /// No more data follows.
     Fin,
+    /// The close that follows leaves bytes unread.
+    Reset,
     /// So many bytes were read.
     Credit(usize),
 }
@@ -50,7 +53,17 @@ pub(super) struct Connection {
     state: Lock<State>,
 }
 
+/// What a write meets after the peer has closed its socket in the usual way.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Void {
+    /// It succeeds, and its bytes are lost.
+    Unnoticed,
+    /// A write has succeeded at this time. Later ones fail, because the peer answers with a reset.
+    WrittenTo(Instant),
+}
+
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each direction begins and ends on its own")]
 struct State {
     is_established: bool,
     received: VecDeque<u8>,
@@ -60,13 +73,40 @@ struct State {
     /// The bytes that were written and have no credit yet.
     in_window: usize,
     is_shut_down: bool,
+    /// Whether this end, and whether its peer, closes with a reset.
+    aborts: bool,
+    is_reset: bool,
     /// Why the link is down.
     error: Option<ErrorKind>,
+    void: Option<Void>,
     readers: Waiting,
     writers: Waiting,
 }
 
 impl State {
+    /// Linux reports a reset once. Afterwards the stream has ended.
+    fn take_error(&mut self) -> Option<ErrorKind> {
+        let error = self.error;
+        if error == Some(ErrorKind::ConnectionReset) {
+            self.error = Some(ErrorKind::BrokenPipe);
+            self.is_at_end = true;
+        }
+        error
+    }
+
+    /// Returns the number of bytes that a closed peer takes unnoticed, unless the write fails.
+    fn write_to_void(&mut self, length: usize) -> Option<usize> {
+        let now = Void::WrittenTo(Instant::now());
+        let is_open = self.void.is_some_and(|void| void == Void::Unnoticed || void == now);
+        if !is_open || self.is_shut_down || self.in_window >= WINDOW {
+            return None;
+        }
+        self.void = Some(now);
+        let count = length.min(WINDOW - self.in_window);
+        self.in_window += count;
+        Some(count)
+    }
+
     fn is_readable(&self) -> bool {
         !self.received.is_empty() || self.is_at_end || self.error.is_some()
     }
@@ -92,6 +132,7 @@ impl Connection {
         match segment {
             Segment::Data(bytes) => state.received.extend(bytes),
             Segment::Fin => state.is_at_end = true,
+            Segment::Reset => state.is_reset = true,
             Segment::Credit(bytes) => {
                 state.in_window -= bytes;
                 return state.writers.wake();
@@ -102,14 +143,22 @@ impl Connection {
 
     pub(super) fn end(&self, machine: &Machine, why: Disconnection) {
         let mut state = self.state.lock();
-        // Linux ends the streams of a dead process in the usual way, unless they have unread data.
-        let is_orderly = why == Disconnection::Reset && machine.is_one_in(2);
-        state.is_at_end |= why == Disconnection::Closed || is_orderly;
-        state.error = Some(match why {
-            Disconnection::Refused => ErrorKind::ConnectionRefused,
-            Disconnection::Closed => ErrorKind::BrokenPipe,
-            Disconnection::Reset | Disconnection::Superseded => ErrorKind::ConnectionReset,
-        });
+        let is_orderly = match why {
+            Disconnection::Closed => !state.is_reset,
+            // Linux ends the streams of a dead process in the usual way, unless they have unread
+            // data. This end knows only which bytes can be unread.
+            Disconnection::Reset => state.in_window == 0 || machine.is_one_in(2),
+            Disconnection::Refused | Disconnection::Superseded => false,
+        };
+        if is_orderly && state.is_established {
+            state.is_at_end = true;
+            state.void = Some(Void::Unnoticed);
+            state.error = Some(ErrorKind::BrokenPipe);
+        } else if why == Disconnection::Refused {
+            state.error = Some(ErrorKind::ConnectionRefused);
+        } else {
+            state.error = Some(ErrorKind::ConnectionReset);
+        }
         state.readers.wake();
         state.writers.wake();
     }
@@ -137,7 +186,7 @@ impl Connection {
     pub(super) fn peek(&self, most: usize, take: impl FnOnce(&[u8])) -> io::Result<usize> {
         let mut state = self.state.lock();
         if state.received.is_empty() && !state.is_at_end {
-            return Err(state.error.unwrap_or(ErrorKind::WouldBlock).into());
+            return Err(state.take_error().unwrap_or(ErrorKind::WouldBlock).into());
         }
         let count = most.min(state.received.len());
         take(&state.received.make_contiguous()[..count]);
@@ -152,6 +201,9 @@ impl Connection {
         take: impl FnOnce(&[u8]),
     ) -> io::Result<usize> {
         let count = self.peek(most, take)?;
+        if count == 0 && most > 0 {
+            machine.count_futile_call();
+        }
         let mut state = self.state.lock();
         state.received.drain(..count);
         state.read += count;
@@ -163,12 +215,18 @@ impl Connection {
 
     pub(super) fn write(&self, machine: &Machine, bytes: &[u8]) -> io::Result<usize> {
         let mut state = self.state.lock();
-        match state.error {
-            Some(error) => return Err(error.into()),
-            None if state.is_shut_down => return Err(ErrorKind::BrokenPipe.into()),
-            None if bytes.is_empty() => return Ok(0),
-            None if !state.is_writable() => return Err(ErrorKind::WouldBlock.into()),
-            None => {}
+        if state.error.is_some() || state.is_shut_down {
+            if let Some(count) = state.write_to_void(bytes.len()) {
+                return Ok(count);
+            }
+            machine.count_futile_call();
+            return Err(state.take_error().unwrap_or(ErrorKind::BrokenPipe).into());
+        }
+        if bytes.is_empty() {
+            return Ok(0);
+        }
+        if !state.is_writable() {
+            return Err(ErrorKind::WouldBlock.into());
         }
         let bytes = &bytes[..bytes.len().min(WINDOW - state.in_window)];
         state.in_window += bytes.len();
@@ -191,12 +249,23 @@ impl Connection {
         }
     }
 
+    /// Lets the close reset the connection, also if all bytes were read.
+    pub(super) fn set_aborting(&self, aborts: bool) {
+        self.state.lock().aborts = aborts;
+    }
+
     pub(super) fn close(&self, machine: &Machine) {
+        let state = self.state.lock();
         // The name of a link that is down can belong to a newer connection.
-        if self.state.lock().error.is_none() {
-            machine.sockets.lock().connections.remove(&self.link);
-            machine.cause(Effect::Link(self.link, LinkAction::Close));
+        if state.error.is_some() {
+            return;
         }
+        if state.is_established && (state.aborts || !state.received.is_empty()) {
+            self.transmit(machine, Segment::Reset);
+        }
+        drop(state);
+        machine.sockets.lock().connections.remove(&self.link);
+        machine.cause(Effect::Link(self.link, LinkAction::Close));
     }
 
     fn transmit(&self, machine: &Machine, segment: Segment) {

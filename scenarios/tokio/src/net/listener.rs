@@ -10,6 +10,7 @@ use super::address::ToSocketAddrs;
 use super::connection::Connection;
 use super::sockets::{Binding, bind};
 use super::stream::TcpStream;
+use super::unsupported;
 use crate::machine::current;
 use crate::node::Node;
 
@@ -24,9 +25,18 @@ impl TcpListener {
     /// Listens on an address of this server.
     #[expect(clippy::unused_async, reason = "the signature is that of tokio")]
     pub async fn bind<A: ToSocketAddrs>(address: A) -> io::Result<Self> {
+        Self::on(address.resolve()?)
+    }
+
+    pub(super) fn on(address: SocketAddr) -> io::Result<Self> {
         let machine = current("net");
-        let binding = bind(&machine, address.resolve()?, |sockets| &mut sockets.listeners)?;
+        let binding = bind(&machine, address, |sockets| &mut sockets.listeners)?;
         Ok(Self { node: Node(machine), binding })
+    }
+
+    /// Fails: a real socket cannot join the simulation.
+    pub fn from_std(_real: std::net::TcpListener) -> io::Result<Self> {
+        Err(unsupported("a real socket"))
     }
 
     /// Waits for a connection, and returns it with the address of its peer. This is cancel safe.
@@ -53,6 +63,7 @@ impl Drop for TcpListener {
         let machine = &self.node.0;
         machine.sockets.lock().listeners.remove(self.binding.address);
         while let Some(unaccepted) = self.binding.inbox.try_take() {
+            unaccepted.set_aborting(true);
             unaccepted.close(machine);
         }
     }

@@ -16,15 +16,27 @@
 mod address;
 mod connection;
 mod listener;
+mod socket;
 mod sockets;
 mod stream;
 pub mod tcp;
 mod udp;
+#[cfg(unix)]
+pub mod unix;
 
 pub use address::{ToSocketAddrs, lookup_host};
 pub(crate) use connection::Segment;
 pub use listener::TcpListener;
+pub use socket::TcpSocket;
 pub(crate) use sockets::{Sockets, on_link, receive_datagram};
 pub use stream::TcpStream;
 pub(crate) use udp::Datagram;
 pub use udp::UdpSocket;
+#[cfg(unix)]
+pub use unix::{UnixListener, UnixStream};
+
+/// The error of what exists only so that libraries compile.
+fn unsupported(what: &str) -> std::io::Error {
+    let why = format!("a simulated server cannot use {what}");
+    std::io::Error::new(std::io::ErrorKind::Unsupported, why)
+}

@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use partitura::cluster::hosting::LinkAction;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -13,6 +14,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use super::address::{ToSocketAddrs, seen_ip, server_at};
 use super::connection::Connection;
 use super::tcp::{OwnedReadHalf, OwnedWriteHalf, ReadHalf, WriteHalf};
+use super::unsupported;
 use crate::machine::{Effect, current};
 use crate::node::Node;
 
@@ -27,7 +29,23 @@ impl TcpStream {
     /// Opens a connection. It is refused if the machine is up and nothing listens on the port, and
     /// it waits as long as the machine is silent.
     pub async fn connect<A: ToSocketAddrs>(address: A) -> io::Result<Self> {
-        let stream = Self::dial(address.resolve()?)?;
+        let mut last_error = None;
+        for peer in address.resolve_all()? {
+            match Self::connect_to(peer).await {
+                Ok(stream) => return Ok(stream),
+                Err(error) => last_error = Some(error),
+            }
+        }
+        Err(last_error.expect("there is an address"))
+    }
+
+    /// Fails: a real socket cannot join the simulation.
+    pub fn from_std(_real: std::net::TcpStream) -> io::Result<Self> {
+        Err(unsupported("a real socket"))
+    }
+
+    async fn connect_to(peer: SocketAddr) -> io::Result<Self> {
+        let stream = Self::dial(peer)?;
         poll_fn(|cx| stream.connection.poll_established(cx)).await?;
         Ok(stream)
     }
@@ -63,6 +81,12 @@ impl TcpStream {
         Ok(())
     }
 
+    /// With a time of zero, dropping the stream resets its connection. Other times do nothing.
+    pub fn set_linger(&self, time: Option<Duration>) -> io::Result<()> {
+        self.connection.set_aborting(time == Some(Duration::ZERO));
+        Ok(())
+    }
+
     /// Waits until [`try_read`](Self::try_read) has a result.
     pub async fn readable(&self) -> io::Result<()> {
         poll_fn(|cx| self.connection.poll_readable(cx).map(Ok)).await
@@ -87,6 +111,16 @@ impl TcpStream {
     pub async fn peek(&self, buffer: &mut [u8]) -> io::Result<usize> {
         self.readable().await?;
         self.connection.peek(buffer.len(), copy_to(buffer))
+    }
+
+    /// Polls [`peek`](Self::peek).
+    pub fn poll_peek(
+        &self,
+        cx: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<usize>> {
+        ready!(self.connection.poll_readable(cx));
+        Poll::Ready(self.connection.peek(buffer.remaining(), |bytes| buffer.put_slice(bytes)))
     }
 
     /// Borrows the two directions.

@@ -47,9 +47,16 @@ impl UdpSocket {
         Ok(())
     }
 
-    /// Returns the address to which it is bound.
+    /// Returns the address to which it is bound. [`connect`](Self::connect) chooses one if it is
+    /// bound to all.
     pub fn local_addr(&self) -> io::Result<SocketAddr> {
-        Ok(self.binding.address)
+        let mut address = self.binding.address;
+        if let Some(peer) = *self.peer.lock()
+            && address.ip().is_unspecified()
+        {
+            address.set_ip(seen_ip(self.node.0.id, is_local(peer)));
+        }
+        Ok(address)
     }
 
     /// Returns the address to which it is connected.
@@ -90,6 +97,20 @@ impl UdpSocket {
         let datagram = Datagram { source, target, bytes: bytes.to_vec() };
         machine.cause(Effect::Send { to, packet: Packet(Content::Datagram(datagram)) });
         Ok(bytes.len())
+    }
+
+    /// Polls [`send`](Self::send).
+    pub fn poll_send(&self, _cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        Poll::Ready(self.try_send(bytes))
+    }
+
+    /// Polls [`recv`](Self::recv).
+    pub fn poll_recv(
+        &self,
+        cx: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        self.poll_recv_from(cx, buffer).map_ok(drop)
     }
 
     /// Polls [`send_to`](Self::send_to).

@@ -12,8 +12,8 @@ use std::time::Duration;
 use partitura::cluster::hosting::count_as_panic;
 use tokio::runtime::{Builder, Handle};
 
-const BLOCKING: &str = "calls `spawn_blocking`, whose thread would not follow the seed; in place \
-    of `tokio::fs` and `tokio::net`, import those of `partitura_tokio`";
+const BLOCKING: &str = "calls `spawn_blocking` of tokio, whose thread would not follow the seed; \
+    in place of it, of `tokio::fs` and of `tokio::net`, import those of `partitura_tokio`";
 
 pub(crate) enum Runtime {
     Paused(paused::Paused),

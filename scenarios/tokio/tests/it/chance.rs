@@ -2,7 +2,8 @@
 
 #![expect(clippy::disallowed_types, reason = "these are the subject")]
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
+use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
@@ -79,4 +80,15 @@ fn a_static_is_reported() {
     };
     let text = failure(calm(1, main).run());
     assert!(text.contains("n1 writes") && text.contains("statics"), "{text}");
+}
+
+#[test]
+fn a_constant_table_in_a_static_does_not_break_the_repetition() -> Result<(), TestError> {
+    static PORTS: LazyLock<HashMap<&str, u16>> = LazyLock::new(|| HashMap::from([("gossip", 7)]));
+    let main = |node: Node| async move {
+        let port = PORTS["gossip"];
+        node.disk().write((0..port).collect::<HashSet<u16>>());
+        Ok(())
+    };
+    calm(1, main).run()
 }

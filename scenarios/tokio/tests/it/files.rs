@@ -110,3 +110,24 @@ fn other_tasks_run_between_two_operations() {
     let text = failure(calm(1, main).set("duration=20ms").seeds(0..10).run());
     assert!(text.contains("an update is lost"), "{text}");
 }
+
+#[test]
+fn explore_finds_a_rename_without_a_sync_of_the_file_and_nothing_else() {
+    let test = |syncs: &'static str| {
+        let main = move |node: Node| async move {
+            if node.last_crash().is_none() {
+                return replace(syncs).await;
+            }
+            if let Ok(content) = fs::read_to_string("state").await
+                && fs::try_exists("other").await?
+            {
+                assert_eq!(content, "new!");
+            }
+            Ok(())
+        };
+        partitura_tokio::cluster(1, main).clients(0).set("duration=300ms").out(crate::folder())
+    };
+    test("file").explore(1).unwrap();
+    let text = failure(test("").explore(1));
+    assert!(text.contains("`no-panic` is violated") && text.contains("new!"), "{text}");
+}

@@ -1,10 +1,12 @@
-//! Tests of `partitura-tokio`. This binary has the macro; `first.rs` and `plain.rs` do not.
+//! Tests of `partitura-tokio`. This binary has the macro; `plain.rs` does not.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
 mod chance;
+mod escapes;
 mod files;
 mod harness;
+mod like_linux;
 mod real_files;
 mod sockets;
 mod tasks;

@@ -86,8 +86,8 @@ fn errors_are_those_of_a_real_network() -> Result<(), TestError> {
     };
     let crash = r#"{"at":"300ms","do":{"crash":{"node":"n1","of":"process"}},"lasts":"1ms"}"#;
     calm(2, main).set(&format!("steps=[{crash}]")).seeds(0..10).run()?;
-    let both = BTreeSet::from([ErrorKind::ConnectionReset, ErrorKind::UnexpectedEof]);
-    assert_eq!(*ENDS.lock().unwrap(), both);
+    // Nothing was unread, so Linux ends the stream of the dead process in the usual way.
+    assert_eq!(*ENDS.lock().unwrap(), BTreeSet::from([ErrorKind::UnexpectedEof]));
     Ok(())
 }
 
@@ -148,4 +148,18 @@ fn a_datagram_has_its_sender_and_is_cut_to_the_buffer() -> Result<(), TestError>
         Ok(())
     };
     calm(2, main).run()
+}
+
+#[test]
+fn a_loop_on_a_closed_socket_is_a_violation() {
+    let main = |node: Node| async move {
+        if node.id() == 2 {
+            return TcpStream::connect("n1:80").await.map(drop);
+        }
+        let (mut stream, _) = TcpListener::bind("n1:80").await?.accept().await?;
+        while stream.read(&mut [0; 8]).await.is_ok() {}
+        Ok(())
+    };
+    let text = failure(calm(2, main).run());
+    assert!(text.contains("use a closed socket") && text.contains("PARTITURA_REPLAY="), "{text}");
 }

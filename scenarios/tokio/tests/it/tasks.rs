@@ -102,6 +102,15 @@ fn the_first_panic_of_any_task_is_the_violation() {
 }
 
 #[test]
+fn a_blocking_closure_runs_as_a_task() -> Result<(), TestError> {
+    let main = |node: Node| async move {
+        assert_eq!(partitura_tokio::task::spawn_blocking(move || node.id()).await?, 1);
+        Ok(())
+    };
+    calm(1, main).run()
+}
+
+#[test]
 fn wrong_uses_are_named() {
     const NUMBER: Method<u64, ()> = Method::new("same");
     const TEXT: Method<&str, ()> = Method::new("same");
@@ -109,7 +118,6 @@ fn wrong_uses_are_named() {
         ("error", "n1 ends with the error Kind(NotFound)"),
         ("blocking", "n1 calls `spawn_blocking`"),
         ("real-file", "import those of `partitura_tokio`"),
-        ("real-socket", "IO is disabled"),
         ("no-server", "`Node::call`: the ids are 1 to 1; found 2"),
         ("two-methods", "two methods are called `same`"),
     ];
@@ -119,7 +127,6 @@ fn wrong_uses_are_named() {
                 "error" => return Err(std::io::ErrorKind::NotFound.into()),
                 "blocking" => tokio::task::spawn_blocking(|| ()).await?,
                 "real-file" => drop(tokio::fs::File::open(".").await?),
-                "real-socket" => drop(tokio::net::UdpSocket::bind("127.0.0.1:0").await?),
                 "no-server" => node.call(2, NUMBER, 0).await,
                 _ => {
                     node.send(1, NUMBER, 0);

@@ -42,6 +42,11 @@ pub(super) fn start(
     Ok(true)
 }
 
+pub(super) fn changes_servers(words: &[Snippet]) -> bool {
+    let text = joined(words, " ").text.to_ascii_lowercase();
+    CHANGES.split(',').any(|change| text.contains(change))
+}
+
 /// Refuses a client that changes the servers, and a wrapper of etcd such as `docker run`.
 fn check_other(
     machine: &Machine<'_, '_>,
@@ -49,9 +54,8 @@ fn check_other(
     arguments: &[Snippet],
 ) -> Result<(), Problem> {
     let is_client = is_among(file_name(&program.text), "redis-cli valkey-cli etcdctl etcdutl");
-    let text = joined(arguments, " ").text.to_ascii_lowercase();
     let is_in_container = machine.image.is_some();
-    if is_client && is_in_container && CHANGES.split(',').any(|change| text.contains(change)) {
+    if is_client && is_in_container && changes_servers(arguments) {
         return Err(program.problem("this command changes the servers while they run", COPY_OUT));
     }
     if !is_client && !is_in_container && etcd::has_own_flag(arguments) {
@@ -102,6 +106,10 @@ pub(super) fn redis(
     let draft = Draft { rewritten, ..Draft::new(Format::Conf, &path, lines) };
     if is_sentinel && !draft.has("sentinel") {
         return Err(program.problem("no file names the master of this Sentinel", COPY_OUT));
+    }
+    if !is_sentinel && machine.image.is_some() && draft.has("sentinel") {
+        let what = "Redis does not start with `sentinel` directives unless it is a Sentinel";
+        return Err(program.problem(what, "add `--sentinel`, or run `redis-sentinel`"));
     }
     machine.drafts.push(draft);
     Ok(())

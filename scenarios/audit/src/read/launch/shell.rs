@@ -227,6 +227,9 @@ impl Machine<'_, '_> {
             _ if is_among(name, PROBES) || (is_among(name, CLIENTS) && is_query) => {
                 self.shell.can_have_failed = true;
             }
+            ("sleep", [time]) if time.text.starts_with("inf") => {
+                self.refuse(program, "this command never ends");
+            }
             _ if is_among(name, QUIET) || (name == "set" && n_options == arguments.len()) => {}
             _ => self.start(program, arguments, program.text.contains('/'))?,
         }

@@ -12,7 +12,7 @@ use partitura::Problem;
 
 use super::connection::Mishap;
 use super::gaps::Cause;
-use super::snapshot::{Duty, Group, Member, Snapshot};
+use super::snapshot::{Duty, Group, Member, Snapshot, State};
 use super::target::Target;
 use super::version_number;
 use crate::deployment::{Address, Kind};
@@ -113,14 +113,25 @@ impl Describer<'_> {
                 member.unreached = unreached.map(Address::to_string).collect();
                 member.is_in_container = survey.reading(address).is_ok_and(is_in_container);
             } else if let Err(mishap) = survey.reading(address) {
-                member.set_unread(mishap, survey.is_reported_up(address));
+                let is_reported_up = survey.is_reported_up(address);
+                member.set_unread(mishap, is_reported_up);
+                // It refuses the Sentinels that were read, so nothing shows that it accepts any.
+                if !is_reported_up {
+                    let others = sentinels.iter().filter(|other| *other != address);
+                    member.unreached = others.map(Address::to_string).collect();
+                }
             } else {
                 // It answers, but does not monitor this master.
                 member.set_unread(&Mishap::Foreign, false);
             }
             members.push(member);
         }
-        Ok(self.group(Kind::Sentinel, name, members))
+        let master = master.to_string();
+        let is_master_down =
+            members.iter().any(|member| member.address == master && member.state == State::Down);
+        let mut group = self.group(Kind::Sentinel, name, members);
+        group.is_stopped |= is_master_down;
+        Ok(group)
     }
 
     /// A master, the replicas that Sentinels list, and all others below them.
@@ -191,6 +202,10 @@ impl Describer<'_> {
         let mut members = Vec::new();
         for node in table {
             let Some(address) = addresses.get(node.id.as_str()) else { continue };
+            // Gossip takes time, so a node knows its own role best.
+            let own_table = survey.reading(address).map_or(&[][..], |reading| &reading.nodes);
+            let own = own_table.iter().find(|own| own.is_myself && own.master.is_some());
+            let node = own.filter(|_| node.slots.is_empty()).unwrap_or(node);
             let role = match node.master.as_deref().and_then(|id| addresses.get(id)) {
                 Some(master) => self.replica_role(address, master),
                 None => Duty::Master { slots: node.slots.clone() },
@@ -199,14 +214,14 @@ impl Describer<'_> {
             if node.never_fails_over {
                 member.add_option(Kind::Cluster, "cluster-replica-no-failover", "yes");
             }
-            let peers = survey.reading(address).map_or(&[][..], |reading| &reading.nodes);
-            let unlinked = peers.iter().filter(|peer| !peer.is_linked);
+            let unlinked = own_table.iter().filter(|peer| !peer.is_linked);
             let unreached = unlinked.filter_map(|peer| addresses.get(peer.id.as_str()));
             member.unreached = unreached.map(Address::to_string).collect();
             members.push(member);
         }
-        let is_stopped = survey.readings().all(|reading| reading.is_cluster_down);
-        Group { is_stopped, ..self.group(Kind::Cluster, "cluster", members) }
+        let mut group = self.group(Kind::Cluster, "cluster", members);
+        group.is_stopped |= survey.readings().all(|reading| reading.is_cluster_down);
+        group
     }
 
     fn server(&mut self, kind: Kind, address: &Address, role: Duty) -> Member {
@@ -249,7 +264,12 @@ impl Describer<'_> {
         };
         let oldest = self.survey.readings().map(version).min();
         let (version, product) = oldest.expect("a survey begins with an answer");
-        Group { version, product: product.to_owned(), ..Group::new(kind, name, members) }
+        let masters = members.iter().filter(|member| matches!(member.role, Duty::Master { .. }));
+        let mut addresses = masters.filter_map(|it| crate::read::valid_address(&it.address));
+        let is_stopped =
+            addresses.any(|master| self.survey.reading(&master).is_ok_and(Reading::refuses_writes));
+        let product = product.to_owned();
+        Group { version, product, is_stopped, ..Group::new(kind, name, members) }
     }
 }
 

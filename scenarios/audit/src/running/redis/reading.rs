@@ -181,6 +181,26 @@ impl Reading {
         self.info.get(name).map_or("", String::as_str)
     }
 
+    /// True if it replies `OOM` or `MISCONF` to a write (`processCommand` in `server.c`).
+    pub(super) fn refuses_writes(&self) -> bool {
+        let bytes = |name: &str| self.field(name).parse::<u64>().unwrap_or(0);
+        let counted = bytes("used_memory").saturating_sub(bytes("mem_not_counted_for_evict"));
+        let is_full = bytes("maxmemory") > 0
+            && counted > bytes("maxmemory")
+            && self.field("maxmemory_policy") == "noeviction";
+
+        // If `CONFIG` is refused, the defaults count.
+        let is_set_to = |name: &str, value: &str| {
+            self.config.as_ref().and_then(|config| config.get(name)).is_some_and(|own| own == value)
+        };
+        let cannot_save = self.field("rdb_last_bgsave_status") == "err"
+            && !is_set_to("save", "")
+            && !is_set_to("stop-writes-on-bgsave-error", "no");
+        let cannot_append =
+            self.field("aof_enabled") == "1" && self.field("aof_last_write_status") == "err";
+        is_full || cannot_save || cannot_append
+    }
+
     pub(super) fn run_id(&self) -> &str {
         self.field("run_id")
     }

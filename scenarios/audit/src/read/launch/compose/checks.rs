@@ -6,10 +6,14 @@ use partitura::Problem;
 
 use super::network::pieces;
 use super::service::Service;
+use super::volumes::Source;
 use super::{Container, Project};
 use crate::read::address::{is_ip, is_loopback, is_wildcard};
 use crate::read::launch::Draft;
+use crate::read::launch::programs::changes_servers;
+use crate::read::launch::store::cleaned;
 use crate::read::line::{is_digits, is_listed, shown};
+use crate::read::paths::{ending, file_name};
 
 const READ: &str = "image build command entrypoint environment env_file working_dir volumes tmpfs \
     configs networks network_mode links ports extra_hosts container_name hostname profiles deploy \
@@ -19,6 +23,8 @@ const HARMLESS: &str = "x-* restart depends_on healthcheck label* annotations lo
     user group_add init tty stdin_open ulimits sysctls cap_* security_opt privileged platform \
     pull_* secrets stop_* mem* cpu* shm_size pids_limit oom_* domainname mac_address dns* attach \
     develop userns_mode";
+/// The programs with which a helper usually writes files.
+const WRITERS: &str = "sh bash ash dash sed cp mv tee envsubst awk perl";
 const SHARED_FILE: &str = "Several Sentinels mount the same sentinel.conf, so they cannot each \
     keep their own id and state in it.";
 
@@ -35,6 +41,33 @@ impl Service<'_> {
             if !is_known {
                 let what = format!("the audit does not know what this `{}` changes", shown(key));
                 return Err(value.at.problem(what, "remove the key from this service"));
+            }
+        }
+        let test =
+            self.node.get("healthcheck").map(|check| check.texts("test")).unwrap_or_default();
+        if let Some(first) = test.first().filter(|_| changes_servers(&test)) {
+            let what = "this health check changes the servers while they run";
+            return Err(first.problem(what, "let it only ask, as `redis-cli ping` does"));
+        }
+        Ok(())
+    }
+
+    /// Refuses a service without a server if its script can rewrite what a server reads.
+    pub(super) fn check_helper(&self, project: &Project) -> Result<(), Problem> {
+        let command = [self.node.texts("entrypoint"), self.node.texts("command")].concat();
+        let mut words = command.iter().flat_map(|part| part.text.split_whitespace());
+        if !words.any(|word| is_listed(file_name(word), WRITERS) || ending(word) == "sh") {
+            return Ok(());
+        }
+        let drafts = project.containers.iter().flat_map(|container| &container.drafts);
+        let lines = drafts.flat_map(|draft| &draft.lines);
+        let mut files: BTreeSet<&str> = lines.map(|line| line.path.as_str()).collect();
+        files.remove(project.path.as_str());
+        for volume in self.volumes().iter().filter(|volume| !volume.is_read_only) {
+            let Source::Bind(source) = &volume.source else { continue };
+            if files.iter().any(|file| cleaned(file.as_ref()).starts_with(cleaned(source))) {
+                let what = "this service can rewrite the configuration of a server";
+                return Err(volume.at.problem(what, "if it does not, mount this read-only"));
             }
         }
         Ok(())

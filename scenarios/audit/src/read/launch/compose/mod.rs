@@ -145,6 +145,12 @@ impl Project {
                 return Err(extends.at.problem("`extends` of Compose is not followed", RESOLVED));
             }
         }
+        for (name, node) in services(&document).iter().flat_map(|map| &map.entries) {
+            if project.others.contains_key(shown(name)) {
+                let service = Service { name, node, document: &document, variables: &variables };
+                service.check_helper(&project)?;
+            }
+        }
         project.files = std::mem::take(&mut store.used);
         Ok(project)
     }

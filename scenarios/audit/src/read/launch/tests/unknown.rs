@@ -248,3 +248,33 @@ fn unread_file_that_can_change_a_server_is_refused() {
     let message = error(&[("r.conf", "port 6379\nappendonly yes\ninclude /etc/hunter2.conf")]);
     assert!(message.starts_with("r.conf:3:") && !message.contains("hunter2"), "{message}");
 }
+
+#[test]
+fn what_can_change_or_prevent_a_server_is_refused() {
+    let compose = "services:
+  main:
+    image: redis:7
+    command: redis-server /conf/redis.conf
+    volumes: [./redis.conf:/conf/redis.conf]
+  helper:
+    image: alpine:3
+    command: sh -c 'sed -i s/yes/no/ /work/redis.conf'
+    volumes: ['.:/work:ro']
+";
+    let conf = "appendonly yes\n";
+    of_texts(&[("compose.yaml", compose), ("redis.conf", conf)]).unwrap();
+    let health = "healthcheck: {test: redis-cli config set appendonly no}\n    image: redis:7";
+    let asleep = "sh -c 'sleep infinity; redis-server /conf/redis.conf'";
+    for (old, new, expected) in [
+        (":ro", "", "can rewrite the configuration"),
+        ("image: redis:7", health, "health check changes the servers"),
+        ("redis-server /conf/redis.conf", asleep, "never ends"),
+    ] {
+        let changed = compose.replacen(old, new, 1);
+        let message = error(&[("compose.yaml", changed.as_str()), ("redis.conf", conf)]);
+        assert!(message.contains(expected), "{message}");
+    }
+    let of_sentinel = "sentinel monitor shop main 6379 1\n";
+    let message = error(&[("compose.yaml", compose), ("redis.conf", of_sentinel)]);
+    assert!(message.contains("unless it is a Sentinel"), "{message}");
+}

@@ -1,0 +1,184 @@
+//! Notices the calls of C with which a server leaves the simulation.
+#![expect(unsafe_code, reason = "these are functions of C")]
+#![expect(clippy::disallowed_types, reason = "the state of a thread")]
+
+use std::backtrace::Backtrace;
+use std::cell::Cell;
+use std::ffi::{c_int, c_void};
+use std::mem::{MaybeUninit, transmute};
+use std::sync::OnceLock;
+
+pub use libc::{iovec, off64_t, pthread_attr_t, pthread_t, sockaddr, socklen_t};
+use partitura::cluster::hosting::count_as_panic;
+
+use super::glibc::Hidden;
+
+const THREAD: Escape = Escape {
+    does: "starts a thread",
+    hint: "use a task, the timers of tokio, or `partitura_tokio::task::spawn_blocking`",
+};
+const WRITE: Escape = Escape { does: "writes a real file", hint: OWN_FILES };
+const SYNC: Escape = Escape { does: "syncs a real file", hint: OWN_FILES };
+const SOCKET: Escape = Escape {
+    does: "opens a real socket",
+    hint: "use `partitura_tokio::net`; a library gets it if its manifest names \
+           `partitura-as-tokio` as `tokio`",
+};
+const OWN_FILES: &str = "no simulated crash reaches that file; use `partitura_tokio::fs`, and \
+                         send logs to stderr";
+
+/// The crates whose frames are not the place of a call.
+const PLUMBING: [&str; 7] = ["std", "core", "alloc", "tokio", "mio", "socket2", "partitura_tokio"];
+
+struct Escape {
+    does: &'static str,
+    hint: &'static str,
+}
+
+thread_local! {
+    /// True while the tasks of a server run. It has no destructor, so C can always ask.
+    static IS_WATCHED: Cell<bool> = const { Cell::new(false) };
+    /// The first escape of the current step: what it does and where, and the hint.
+    static NOTICED: Cell<Option<(String, &'static str)>> = const { Cell::new(None) };
+}
+
+/// The tasks of a server are watched as long as this lives.
+pub(crate) struct Watch<'e> {
+    server: u64,
+    /// That of the test. A static can hide the call from all later runs.
+    first_escape: &'e OnceLock<String>,
+}
+
+impl<'e> Watch<'e> {
+    pub(crate) fn begin(server: u64, first_escape: &'e OnceLock<String>) -> Self {
+        IS_WATCHED.set(true);
+        Self { server, first_escape }
+    }
+}
+
+impl Drop for Watch<'_> {
+    fn drop(&mut self) {
+        IS_WATCHED.set(false);
+        if let Some((what, hint)) = NOTICED.take() {
+            self.first_escape.get_or_init(|| format!("n{} {what}\nhint: {hint}", self.server));
+        }
+    }
+}
+
+/// Ends the run if the tasks of a server make this call. Returns `true` in that case.
+fn notice(escape: &Escape, call: &str) -> bool {
+    // Finding the place makes calls of its own.
+    if !IS_WATCHED.replace(false) {
+        return false;
+    }
+    let first = NOTICED.take().unwrap_or_else(|| {
+        let place = place(&Backtrace::force_capture().to_string());
+        (format!("{} (`{call}`) {place}", escape.does), escape.hint)
+    });
+    count_as_panic(first.0.clone());
+    NOTICED.set(Some(first));
+    IS_WATCHED.set(true);
+    true
+}
+
+/// The innermost function of the user or of a library in the text of a backtrace.
+fn place(backtrace: &str) -> String {
+    let mut lines = backtrace.lines().map(str::trim).peekable();
+    while let Some(line) = lines.next() {
+        let Some((_number, function)) = line.split_once(": ") else { continue };
+        let file = lines.next_if(|next| next.starts_with("at "));
+        let Some((owner, _)) = function.trim_start_matches(['<', '&']).split_once("::") else {
+            continue;
+        };
+        if owner == "partitura" {
+            break;
+        }
+        if !PLUMBING.contains(&owner) {
+            let function = function.trim_end_matches("::{{closure}}");
+            return match file {
+                Some(file) => format!("in `{function}`, {file}"),
+                None => format!("in `{function}`"),
+            };
+        }
+    }
+    "at a place that only a build with `debug = 1` shows".to_owned()
+}
+
+/// The standard streams, pipes and devices such as `/dev/null` keep no state.
+fn notice_write(descriptor: c_int, call: &str) {
+    if !IS_WATCHED.get() || descriptor <= libc::STDERR_FILENO {
+        return;
+    }
+    let mut status = MaybeUninit::<libc::stat>::uninit();
+    // SAFETY: `fstat` fills the structure if it returns 0.
+    let is_file = unsafe {
+        libc::fstat(descriptor, status.as_mut_ptr()) == 0
+            && status.assume_init().st_mode & libc::S_IFMT == libc::S_IFREG
+    };
+    if is_file {
+        notice(&WRITE, call);
+    }
+}
+
+/// Defines functions that look at their arguments, and then call those of glibc.
+macro_rules! forwarded {
+    ($(
+        $name:ident $symbol:literal ($($argument:ident: $type:ty),*) -> $result:ty $look:block
+    )*) => {$(
+        /// # Safety
+        ///
+        /// The arguments must be valid for the function of C with this name.
+        pub unsafe fn $name($($argument: $type),*) -> $result {
+            type Real = unsafe extern "C" fn($($type),*) -> $result;
+            static REAL: Hidden = Hidden::new($symbol);
+            $look
+            // SAFETY: the function of glibc has this type, and the caller vouches for the rest.
+            unsafe { transmute::<*mut c_void, Real>(REAL.address())($($argument),*) }
+        }
+    )*};
+}
+
+/// The function with which a thread begins.
+pub type Start = extern "C" fn(*mut c_void) -> *mut c_void;
+
+forwarded! {
+    pthread_create c"pthread_create" (
+        thread: *mut pthread_t, options: *const pthread_attr_t, start: Start, input: *mut c_void
+    ) -> c_int {
+        notice(&THREAD, "pthread_create");
+    }
+    write c"write" (descriptor: c_int, bytes: *const c_void, size: usize) -> isize {
+        notice_write(descriptor, "write");
+    }
+    writev c"writev" (descriptor: c_int, parts: *const iovec, count: c_int) -> isize {
+        notice_write(descriptor, "writev");
+    }
+    pwrite64 c"pwrite64" (
+        descriptor: c_int, bytes: *const c_void, size: usize, offset: off64_t
+    ) -> isize {
+        notice_write(descriptor, "pwrite");
+    }
+    fsync c"fsync" (descriptor: c_int) -> c_int {
+        notice(&SYNC, "fsync");
+    }
+    fdatasync c"fdatasync" (descriptor: c_int) -> c_int {
+        notice(&SYNC, "fdatasync");
+    }
+    bind c"bind" (descriptor: c_int, address: *const sockaddr, size: socklen_t) -> c_int {
+        if notice(&SOCKET, "bind") {
+            return refused();
+        }
+    }
+    connect c"connect" (descriptor: c_int, address: *const sockaddr, size: socklen_t) -> c_int {
+        if notice(&SOCKET, "connect") {
+            return refused();
+        }
+    }
+}
+
+/// The address of a simulated server can be that of a real host, so such a call does not happen.
+fn refused() -> c_int {
+    // SAFETY: each thread has its `errno`.
+    unsafe { libc::__errno_location().write(libc::EACCES) };
+    -1
+}
