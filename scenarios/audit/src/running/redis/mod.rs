@@ -269,7 +269,7 @@ impl Describer<'_> {
         let is_stopped =
             addresses.any(|master| self.survey.reading(&master).is_ok_and(Reading::refuses_writes));
         let product = product.to_owned();
-        Group { version, product, is_stopped, ..Group::new(kind, name, members) }
+        Group { product, version, is_stopped, ..Group::new(kind, name, members) }
     }
 }
 
