@@ -60,8 +60,8 @@ pub use protocol::invariants::{
 };
 pub use protocol::node::{
     Admin, Caption, Cell, ClientCommand, CustomOperation, Data, Detail, Dialer, Disconnection,
-    Durable, Effect, Effects, Ended, Ending, Event, Evidence, Fact, FactSpan, FactView, Force,
-    Health, History, InitialWrite, Key, LedShards, Lexicon, LinkId, LinkView, Mark, Meaning,
+    DiskError, Durable, Effect, Effects, Ended, Ending, Event, Evidence, Fact, FactSpan, FactView,
+    Force, Health, History, InitialWrite, Key, LedShards, Lexicon, LinkId, LinkView, Mark, Meaning,
     Mutant, Never, Node, NodeList, NodeSpec, NodeView, Operation, OperationCounts, OperationRecord,
     Outage, Payload, Port, Released, Reply, Role, RoleClass, Row, Span, Standing, StepContext,
     Timer, TimerSetting, TimerSlot, Tone, Topics, Variables, Wait, WaitKind,

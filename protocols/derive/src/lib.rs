@@ -96,6 +96,8 @@ pub fn derive_timer(input: TokenStream) -> TokenStream {
 /// | `fixed = "..."` | the reason why they draw none | |
 /// | `drawn_before = field` | its place in the draws, so that seeds keep their runs | in order |
 /// | `options = Inner::OPTIONS` | the options of a struct in this field | none |
+/// | `in_profile = 1s` | with `profiles`: its default in the second one | `default` |
+/// | `written = Option<Range>` | with `profiles`: its type in files, which you convert | its own |
 ///
 /// In `default` and `range`, literals such as `150ms` and `20s` are durations.
 ///
@@ -108,6 +110,7 @@ pub fn derive_timer(input: TokenStream) -> TokenStream {
 /// |---|---|
 /// | `group = "sentinel"` | the field that contains this struct, for the paths of its settings |
 /// | `errors_name_options` | an error names the first spelling of a field instead of the field |
+/// | `profiles("paper", "etcd")` | two sets of defaults, each a `const fn`; see `RaftConfig` |
 ///
 /// The struct gets these items, which are visible in its crate:
 ///
@@ -154,8 +157,9 @@ type Derive = fn(&DeriveInput) -> syn::Result<proc_macro2::TokenStream>;
 
 /// Runs a derive, and binds the names that its code uses to dependencies of the user.
 fn expand(derive: Derive, input: TokenStream, exporter: Exporter) -> TokenStream {
-    let implementations = match syn::parse(input).and_then(|input| derive(&input)) {
-        Ok(implementations) => implementations,
+    let generate = |input: DeriveInput| Ok((derive(&input)?, setting::written_type(&input)?));
+    let (implementations, named_type) = match syn::parse(input).and_then(generate) {
+        Ok(generated) => generated,
         Err(error) => return error.into_compile_error().into(),
     };
     let imports = match exporter {
@@ -166,7 +170,7 @@ fn expand(derive: Derive, input: TokenStream, exporter: Exporter) -> TokenStream
         Exporter::Protocols => quote!(::protocols::kit::{self as __kit, __engine}),
         Exporter::Partitura => quote!(::partitura::kit::{self as __kit, __engine}),
     };
-    quote!(const _: () = { use {#imports}; #implementations };).into()
+    quote!(#named_type const _: () = { use {#imports}; #implementations };).into()
 }
 
 fn uses_kit(code: proc_macro2::TokenStream) -> bool {

@@ -7,9 +7,18 @@ use syn::{Attribute, Data, DeriveInput, Error, Ident, LitStr, Token};
 
 use crate::variant::{Argument, arguments, expression, reject_unknown};
 
-const OF_STRUCTS: &[&str] = &["group", "errors_name_options"];
-const OF_FIELDS: &[&str] =
-    &["default", "range", "positive", "random", "fixed", "drawn_before", "options"];
+const OF_STRUCTS: &[&str] = &["group", "errors_name_options", "profiles"];
+const OF_FIELDS: &[&str] = &[
+    "default",
+    "range",
+    "positive",
+    "random",
+    "fixed",
+    "drawn_before",
+    "options",
+    "in_profile",
+    "written",
+];
 
 pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     let name = &input.ident;
@@ -27,12 +36,60 @@ pub(crate) fn derive(input: &DeriveInput) -> syn::Result<TokenStream> {
     let settings = settings(&fields)?;
     let options = options(&fields)?;
     let check_ranges = check_ranges(&fields, of_struct.find("errors_name_options").is_some());
+    let profiles = of_struct.find("profiles").map(|names| profiles(name, &names.list, &fields));
+    let profiles = profiles.transpose()?;
     Ok(quote! {
+        #profiles
+
         impl Default for #name {
             fn default() -> Self { Self { #(#names: #defaults),* } }
         }
 
         impl #name { #settings #options #check_ranges }
+    })
+}
+
+/// For settings with profiles: the struct `Written`, in which a file can leave out each of them.
+pub(crate) fn written_type(input: &DeriveInput) -> syn::Result<Option<TokenStream>> {
+    let Data::Struct(data) = &input.data else { return Ok(None) };
+    if Arguments::read(&input.attrs, OF_STRUCTS)?.find("profiles").is_none() {
+        return Ok(None);
+    }
+    let fields = data.fields.iter().map(|field| Ok(Field::read(field, "")?.written()));
+    let fields = fields.collect::<syn::Result<Vec<_>>>()?;
+    Ok(Some(quote! {
+        #[derive(Clone, Debug, Default, ::serde::Deserialize, ::schemars::JsonSchema)]
+        #[serde(deny_unknown_fields, default)]
+        struct Written { #(#fields),* }
+    }))
+}
+
+/// A constructor for each of two profiles, and the method that takes the values of a file.
+fn profiles(name: &Ident, profiles: &[LitStr], fields: &[Field]) -> syn::Result<TokenStream> {
+    let [first, second] = profiles else {
+        return Err(Error::new_spanned(name, "expected the names of two profiles"));
+    };
+    let names: Vec<&Ident> = fields.iter().map(|field| &field.name).collect();
+    let first_defaults = fields.iter().map(Field::default_value);
+    let second_defaults = fields.iter().map(Field::value_in_profile);
+    let first: Ident = first.parse()?;
+    let second: Ident = second.parse()?;
+    let first_doc = format!("The defaults of the profile `{first}`.");
+    let second_doc = format!("The defaults of the profile `{second}`.");
+    let plain = fields.iter().filter(|field| field.arguments.value("written").is_none());
+    let plain: Vec<&Ident> = plain.map(|field| &field.name).collect();
+    Ok(quote! {
+        impl #name {
+            #[doc = #first_doc]
+            pub const fn #first() -> Self { Self { #(#names: #first_defaults),* } }
+
+            #[doc = #second_doc]
+            pub const fn #second() -> Self { Self { #(#names: #second_defaults),* } }
+
+            fn take_written(&mut self, written: &Written) {
+                #(if let Some(value) = written.#plain { self.#plain = value; })*
+            }
+        }
     })
 }
 
@@ -124,6 +181,7 @@ struct Field {
     value_type: TokenStream,
     arguments: Arguments,
     spellings: Vec<Spelling>,
+    docs: Vec<Attribute>,
 }
 
 impl Field {
@@ -145,11 +203,25 @@ impl Field {
             value_type: optional_type.unwrap_or(tokens.as_slice()).iter().cloned().collect(),
             arguments: Arguments::read(&field.attrs, OF_FIELDS)?,
             spellings: spellings.collect::<syn::Result<_>>()?,
+            docs: field.attrs.iter().filter(|line| line.path().is_ident("doc")).cloned().collect(),
         })
     }
 
     fn default_value(&self) -> TokenStream {
         self.arguments.value("default").map_or_else(|| quote!(Default::default()), with_durations)
+    }
+
+    /// Its default in the second profile.
+    fn value_in_profile(&self) -> TokenStream {
+        self.arguments.value("in_profile").map_or_else(|| self.default_value(), with_durations)
+    }
+
+    /// Its field in the struct `Written`.
+    fn written(&self) -> TokenStream {
+        let Self { name, value_type, docs, .. } = self;
+        let own_type = self.arguments.value("written").cloned();
+        let written_type = own_type.unwrap_or_else(|| quote!(Option<#value_type>));
+        quote!(#(#docs)* #name: #written_type)
     }
 
     /// Its row in `SETTINGS`.

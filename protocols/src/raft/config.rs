@@ -4,6 +4,9 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_engine::{Duration, Span};
 
+use super::spellings;
+use crate::kit::Settings;
+
 /// The system whose defaults and behavior apply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
@@ -35,58 +38,8 @@ pub enum Reads {
     Local,
 }
 
-/// The settings of Raft. The profile provides the defaults.
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-struct Written {
-    /// The system whose defaults and behavior apply. Default: `paper`.
-    profile: Profile,
-    /// The range of the random time without a leader after which a server starts an election.
-    /// Default: 150ms to 300ms; in `etcd` 1s to 1900ms.
-    election_timeout: Option<Range>,
-    /// The length of a tick. If it is not 0, timeouts are whole ticks. Default: 0ms; in `etcd`
-    /// 100ms.
-    tick: Option<Duration>,
-    /// Time between two heartbeats of the leader; less than the shortest election timeout. Default:
-    /// 50ms; in `etcd` 100ms.
-    heartbeat_interval: Option<Duration>,
-    /// PreVote: a server starts an election only if it could win (dissertation 9.6). Default:
-    /// false.
-    pre_vote: Option<bool>,
-    /// CheckQuorum: a leader steps down after an election timeout without contact to a majority,
-    /// and servers in contact with a leader ignore candidates. Default: false; in `etcd` true.
-    check_quorum: Option<bool>,
-    /// The largest number of entries in one AppendEntries. Default: 64.
-    max_entries_per_append: Option<u32>,
-    /// The largest number of unacknowledged AppendEntries with entries for each follower. Default:
-    /// 256; in `etcd` 512.
-    max_inflight: Option<u32>,
-    /// How a read is answered; `lease` requires `check_quorum`. Default: `log`; in `etcd`
-    /// `read-index`.
-    reads: Option<Reads>,
-    /// The largest assumed difference of clock rates, in percent. The lease for reads is shorter
-    /// than the election timeout by this margin. Default: 10.
-    lease_drift_percent: Option<u32>,
-    /// The number of applied entries between two snapshots; 0 disables them. Default: 0; in `etcd`
-    /// 100000.
-    compact_after: Option<u64>,
-    /// The number of entries before a snapshot that stay in the log for slow followers. Default: 0;
-    /// in `etcd` 5000.
-    compact_keeps: Option<u64>,
-    /// The largest number of records in one InstallSnapshot. Default: 64.
-    snapshot_chunk: Option<u32>,
-    /// Behave as the etcd server, not only as its Raft library: a leader waits for its disk, a
-    /// member with a lost log halts, and members change one at a time. Requires the profile `etcd`.
-    /// Default: false; in `etcd` true.
-    etcd_server: Option<bool>,
-    /// The etcd server refuses changes of the members that endanger the quorum. Default: true.
-    strict_reconfig_check: Option<bool>,
-    /// Time until a client retries at the next server. Default: 100ms; in `etcd` 500ms.
-    client_retry: Option<Duration>,
-    /// Time until a client gives up; the outcome of its operation is then unknown. Default: 1s; in
-    /// `etcd` 5s.
-    client_give_up: Option<Duration>,
-}
+const TIMEOUT_OF_PAPER: Span = Span { min: Duration::millis(150), max: Duration::millis(300) };
+const TIMEOUT_OF_ETCD: Span = Span { min: Duration::millis(1_000), max: Duration::millis(1_900) };
 
 /// The range of election timeouts, both ends included.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
@@ -107,46 +60,86 @@ struct Range {
 /// let config: RaftConfig = serde_json::from_str(json).unwrap();
 /// assert!(config.check_quorum && config.pre_vote);
 /// ```
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Settings)]
 #[serde(from = "Written")]
+#[setting(profiles("paper", "etcd"))]
 #[expect(clippy::struct_excessive_bools, reason = "independent settings")]
 pub struct RaftConfig {
-    /// The profile that provides the defaults.
+    /// The system whose defaults and behavior apply. Default: `paper`.
+    #[setting(default = Profile::Paper, in_profile = Profile::Etcd, written = Profile)]
+    #[setting(random("paper", "etcd"))]
     pub profile: Profile,
-    /// The election timeout. Drawn whenever the timer is set; if timeouts are whole ticks, whenever
-    /// the term or the role changes.
+    /// The range of the random time without a leader after which a server starts an election.
+    /// Default: 150ms to 300ms; in `etcd` 1s to 1900ms.
+    #[setting(default = TIMEOUT_OF_PAPER, in_profile = TIMEOUT_OF_ETCD, written = Option<Range>)]
+    #[setting(random(
+        r#"{"min": "100ms", "max": "120ms"}"#,
+        r#"{"min": "300ms", "max": "900ms"}"#
+    ))]
+    #[spelling("election-timeout", Custom(spellings::election_timeout), assumed = "1000")]
     pub election_timeout: Span,
-    /// The tick length. If it is not zero, timeouts are whole ticks.
+    /// The length of a tick. If it is not 0, timeouts are whole ticks. Default: 0ms; in `etcd`
+    /// 100ms.
+    #[setting(default = 0ms, in_profile = 100ms, random("0s", "20ms"))]
     pub tick: Duration,
-    /// The interval between heartbeats.
+    /// Time between two heartbeats of the leader; less than the shortest election timeout. Default:
+    /// 50ms; in `etcd` 100ms.
+    #[setting(default = 50ms, in_profile = 100ms, random("10ms", "90ms"))]
+    #[spelling("heartbeat-interval", Custom(spellings::heartbeat), assumed = "100")]
     pub heartbeat_interval: Duration,
-    /// Enable PreVote: a server starts an election only if it could win (dissertation 9.6).
+    /// PreVote: a server starts an election only if it could win (dissertation 9.6). Default:
+    /// false.
+    #[setting(default = false, random("true", "false"))]
+    #[spelling("pre-vote", YesNo)]
     pub pre_vote: bool,
-    /// Enable CheckQuorum: a leader steps down after an election timeout without contact to a
-    /// majority, and servers in contact with a leader ignore candidates (dissertation 6.2, 4.2.3).
+    /// CheckQuorum: a leader steps down after an election timeout without contact to a majority,
+    /// and servers in contact with a leader ignore candidates. Default: false; in `etcd` true.
+    #[setting(default = false, in_profile = true, random("true", "false"))]
+    #[spelling("check-quorum", YesNo)]
     pub check_quorum: bool,
-    /// Maximum number of entries in an AppendEntries.
+    /// The largest number of entries in one AppendEntries. Default: 64.
+    #[setting(default = 64, range = 1.., random("1", "2", "64"))]
     pub max_entries_per_append: u32,
-    /// Maximum number of unacknowledged AppendEntries with entries per follower.
+    /// The largest number of unacknowledged AppendEntries with entries for each follower. Default:
+    /// 256; in `etcd` 512.
+    #[setting(default = 256, in_profile = 512, range = 1.., random("1", "2", "256"))]
     pub max_inflight: u32,
-    /// The read method.
+    /// How a read is answered; `lease` requires `check_quorum`. Default: `log`; in `etcd`
+    /// `read-index`.
+    #[setting(default = Reads::Log, in_profile = Reads::ReadIndex)]
+    #[setting(random("log", "read-index", "lease", "local"))]
     pub reads: Reads,
-    /// The maximum difference of clock rates in percent. The lease is shorter than the minimum
-    /// election timeout by it.
+    /// The largest assumed difference of clock rates, in percent. The lease for reads is shorter
+    /// than the election timeout by this margin. Default: 10.
+    #[setting(default = 10, random("1", "10", "50"))]
     pub lease_drift_percent: u32,
-    /// Number of applied entries between snapshots; 0 disables them.
+    /// The number of applied entries between two snapshots; 0 disables them. Default: 0; in `etcd`
+    /// 100000.
+    #[setting(default = 0, in_profile = 100_000, random("1", "3", "10"))]
+    #[spelling("snapshot-count", Number)]
     pub compact_after: u64,
-    /// Number of entries that stay in the log before a snapshot, for slow followers.
+    /// The number of entries before a snapshot that stay in the log for slow followers. Default: 0;
+    /// in `etcd` 5000.
+    #[setting(default = 0, in_profile = 5_000, random("0", "1", "20"))]
     pub compact_keeps: u64,
-    /// Maximum number of records in an InstallSnapshot.
+    /// The largest number of records in one InstallSnapshot. Default: 64.
+    #[setting(default = 64, range = 1.., random("1", "2", "64"))]
     pub snapshot_chunk: u32,
-    /// Behave as the etcd server, not only as its Raft library. Only in the profile `etcd`.
+    /// Behave as the etcd server, not only as its Raft library: a leader waits for its disk, a
+    /// member with a lost log halts, and members change one at a time. Requires the profile `etcd`.
+    /// Default: false; in `etcd` true.
+    #[setting(default = false, in_profile = true, random("false"))]
     pub etcd_server: bool,
-    /// The etcd server refuses changes of the members that endanger the quorum.
+    /// The etcd server refuses changes of the members that endanger the quorum. Default: true.
+    #[setting(default = true, random("true", "false"))]
+    #[spelling("strict-reconfig-check", YesNo)]
     pub strict_reconfig_check: bool,
-    /// Time until a client retries at the next server.
+    /// Time until a client retries at the next server. Default: 100ms; in `etcd` 500ms.
+    #[setting(default = 100ms, in_profile = 500ms, positive, random("20ms", "300ms"))]
     pub client_retry: Duration,
-    /// Time until a client gives up. The outcome of the operation is then unknown.
+    /// Time until a client gives up; the outcome of its operation is then unknown. Default: 1s; in
+    /// `etcd` 5s.
+    #[setting(default = 1s, in_profile = 5s, positive, random("400ms", "5s"))]
     pub client_give_up: Duration,
 }
 
@@ -156,48 +149,27 @@ impl JsonSchema for RaftConfig {
     }
 
     fn json_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        Written::json_schema(generator)
+        let mut schema = Written::json_schema(generator);
+        let about = "The settings of Raft. The profile provides the defaults.";
+        schema.insert("description".to_owned(), about.into());
+        schema
     }
 }
 
 impl From<Written> for RaftConfig {
     fn from(written: Written) -> Self {
-        let base = match written.profile {
+        let mut config = match written.profile {
             Profile::Paper => Self::paper(),
             Profile::Etcd => Self::etcd(),
         };
-        let tick = written.tick.unwrap_or(base.tick);
-        let span = |Range { min, max }: Range| match max {
-            Some(max) => Span { min, max },
-            None => in_whole_ticks(min, tick),
-        };
-        Self {
-            profile: base.profile,
-            election_timeout: written.election_timeout.map_or(base.election_timeout, span),
-            tick,
-            etcd_server: written.etcd_server.unwrap_or(base.etcd_server),
-            strict_reconfig_check: written.strict_reconfig_check != Some(false),
-            heartbeat_interval: written.heartbeat_interval.unwrap_or(base.heartbeat_interval),
-            pre_vote: written.pre_vote.unwrap_or(base.pre_vote),
-            check_quorum: written.check_quorum.unwrap_or(base.check_quorum),
-            max_entries_per_append: written
-                .max_entries_per_append
-                .unwrap_or(base.max_entries_per_append),
-            max_inflight: written.max_inflight.unwrap_or(base.max_inflight),
-            reads: written.reads.unwrap_or(base.reads),
-            lease_drift_percent: written.lease_drift_percent.unwrap_or(base.lease_drift_percent),
-            compact_after: written.compact_after.unwrap_or(base.compact_after),
-            compact_keeps: written.compact_keeps.unwrap_or(base.compact_keeps),
-            snapshot_chunk: written.snapshot_chunk.unwrap_or(base.snapshot_chunk),
-            client_retry: written.client_retry.unwrap_or(base.client_retry),
-            client_give_up: written.client_give_up.unwrap_or(base.client_give_up),
+        config.take_written(&written);
+        if let Some(Range { min, max }) = written.election_timeout {
+            config.election_timeout = match max {
+                Some(max) => Span { min, max },
+                None => in_whole_ticks(min, config.tick),
+            };
         }
-    }
-}
-
-impl Default for RaftConfig {
-    fn default() -> Self {
-        Self::paper()
+        config
     }
 }
 
@@ -215,52 +187,6 @@ impl RaftConfig {
     /// (`ConnReadTimeout` of `rafthttp`). The library alone has no transport.
     pub(super) fn stream_timeout(&self) -> Option<Duration> {
         self.etcd_server.then_some(Duration::secs(5))
-    }
-
-    /// The paper's settings (section 9.3).
-    pub const fn paper() -> Self {
-        Self {
-            profile: Profile::Paper,
-            election_timeout: Span { min: Duration::millis(150), max: Duration::millis(300) },
-            tick: Duration::ZERO,
-            heartbeat_interval: Duration::millis(50),
-            pre_vote: false,
-            check_quorum: false,
-            max_entries_per_append: 64,
-            max_inflight: 256,
-            reads: Reads::Log,
-            lease_drift_percent: 10,
-            compact_after: 0,
-            compact_keeps: 0,
-            snapshot_chunk: 64,
-            etcd_server: false,
-            strict_reconfig_check: true,
-            client_retry: Duration::millis(100),
-            client_give_up: Duration::secs(1),
-        }
-    }
-
-    /// The defaults of etcd 3.4.
-    pub const fn etcd() -> Self {
-        Self {
-            profile: Profile::Etcd,
-            election_timeout: Span { min: Duration::millis(1_000), max: Duration::millis(1_900) },
-            tick: Duration::millis(100),
-            heartbeat_interval: Duration::millis(100),
-            pre_vote: false,
-            check_quorum: true,
-            max_entries_per_append: 64,
-            max_inflight: 512,
-            reads: Reads::ReadIndex,
-            lease_drift_percent: 10,
-            compact_after: 100_000,
-            compact_keeps: 5_000,
-            snapshot_chunk: 64,
-            etcd_server: true,
-            strict_reconfig_check: true,
-            client_retry: Duration::millis(500),
-            client_give_up: Duration::secs(5),
-        }
     }
 
     /// The length of a lease, counted from the leader's request. It ends before the minimum
@@ -306,22 +232,10 @@ impl RaftConfig {
                 self.tick
             ));
         }
-        for (name, value) in [
-            ("max_entries_per_append", self.max_entries_per_append),
-            ("max_inflight", self.max_inflight),
-            ("snapshot_chunk", self.snapshot_chunk),
-        ] {
-            if value == 0 {
-                return fail(format!("`{name}` must be at least 1"));
-            }
-        }
         if self.reads == Reads::Lease && !self.check_quorum {
             return fail("`reads`: `lease` requires `check_quorum`".to_owned());
         }
-        if self.client_retry == Duration::ZERO || self.client_give_up == Duration::ZERO {
-            return fail("`client_retry` and `client_give_up` must be greater than 0".to_owned());
-        }
-        Ok(())
+        self.check_ranges()
     }
 }
 

@@ -195,7 +195,7 @@ impl Protocol for Raft {
         &["follower", "pre-candidate", "candidate", "leader", "client"];
 
     const RECORDED: &'static [sim_engine::Recorded] = &[recorded::ETCD];
-    const SETTINGS: &'static [Setting] = random::SETTINGS;
+    const SETTINGS: &'static [Setting] = RaftConfig::SETTINGS;
     const COMMANDS: &'static [&'static str] = random::COMMANDS;
     const STRICT: &'static [sim_engine::Strict] = random::STRICT;
     const SPELLINGS: sim_engine::Spellings = spellings::ETCD;

@@ -1,33 +1,9 @@
-//! Random settings of Raft.
+//! The commands that random runs of Raft draw, and what Raft promises in them.
 
-use sim_engine::{Exemption, SURVIVED, Setting, Strict};
+use sim_engine::{Exemption, SURVIVED, Strict};
 
 use super::config::{RaftConfig, Reads};
 use crate::kit::without;
-
-/// The fields of the configuration.
-pub(super) const SETTINGS: &[Setting] = &[
-    Setting::one_of("profile", &["paper", "etcd"]),
-    Setting::one_of(
-        "election_timeout",
-        &[r#"{"min": "100ms", "max": "120ms"}"#, r#"{"min": "300ms", "max": "900ms"}"#],
-    ),
-    Setting::one_of("tick", &["0s", "20ms"]),
-    Setting::one_of("heartbeat_interval", &["10ms", "90ms"]),
-    Setting::one_of("pre_vote", &["true", "false"]),
-    Setting::one_of("check_quorum", &["true", "false"]),
-    Setting::one_of("max_entries_per_append", &["1", "2", "64"]),
-    Setting::one_of("max_inflight", &["1", "2", "256"]),
-    Setting::one_of("reads", &["log", "read-index", "lease", "local"]),
-    Setting::one_of("lease_drift_percent", &["1", "10", "50"]),
-    Setting::one_of("compact_after", &["1", "3", "10"]),
-    Setting::one_of("compact_keeps", &["0", "1", "20"]),
-    Setting::one_of("snapshot_chunk", &["1", "2", "64"]),
-    Setting::one_of("etcd_server", &["false"]),
-    Setting::one_of("strict_reconfig_check", &["true", "false"]),
-    Setting::one_of("client_retry", &["20ms", "300ms"]),
-    Setting::one_of("client_give_up", &["400ms", "5s"]),
-];
 
 /// The commands of administrators.
 pub(super) const COMMANDS: &[&str] = &[

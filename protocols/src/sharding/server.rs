@@ -148,7 +148,9 @@ impl Server {
         out.persist(&mut self.disk, Change::Store(records));
         out.emit(Fact::KeysReceived { from, keys, which });
         self.acknowledge(from, first, out);
-        if let Some(time) = cx.config().copy_time.filter(|_| !self.incoming.is_empty()) {
+        if let Some(time) = cx.config().copy_time
+            && !self.incoming.is_empty()
+        {
             out.set_timer(Alarm::Copy, time);
         }
     }

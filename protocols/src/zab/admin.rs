@@ -99,7 +99,10 @@ impl TryFrom<String> for Command {
             }
             ["create", path] | ["create", path, _] => Call::Create {
                 // `zkCli` needs the slash for a sequential child.
-                path: path.strip_suffix('/').filter(|_| has("-s")).unwrap_or(path).parse()?,
+                path: match path.strip_suffix('/') {
+                    Some(parent) if has("-s") => parent.parse()?,
+                    _ => path.parse()?,
+                },
                 value: number(words.get(2).unwrap_or(&"0"))?,
                 is_ephemeral: has("-e"),
                 is_sequential: has("-s"),

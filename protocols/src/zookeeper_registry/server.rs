@@ -54,7 +54,9 @@ impl Instance {
         if self.is_stopping && !self.znodes.is_connected() {
             return out.halt();
         }
-        if let Some(news) = news.filter(|_| !self.is_stopping) {
+        if let Some(news) = news
+            && !self.is_stopping
+        {
             self.on_news(cx, &news, out);
         }
         self.znodes.flush(&Zookeeper, cx, &config, out);

@@ -141,7 +141,9 @@ impl Drawing {
 }
 
 fn drawn(report: &Report, options: &Options) -> Figure {
-    if let Some(contrast) = report.contrast.as_ref().filter(|_| options.preset == Preset::Poster) {
+    if options.preset == Preset::Poster
+        && let Some(contrast) = report.contrast.as_ref()
+    {
         return poster::render(report, contrast, options);
     }
     // A poster without a second run is an ordinary figure.

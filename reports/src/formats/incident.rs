@@ -167,13 +167,13 @@ fn further_faults(report: &Report, story: &Story) -> Vec<Line> {
     if omitted.len() <= most(report, FAULTS_MAX) {
         add_roles(report, &mut omitted);
     }
-    match omitted.last().filter(|_| omitted.len() > most(report, FAULTS_MAX)) {
-        Some(last) => {
+    match omitted.last() {
+        Some(last) if omitted.len() > most(report, FAULTS_MAX) => {
             let count = omitted.len();
             let hint = "`--detail full` lists them";
             vec![Line::new(last.at, last.events[0], format!("Further faults: {count}; {hint}."))]
         }
-        None => omitted
+        _ => omitted
             .into_iter()
             .map(|fault| Line::new(fault.at, fault.events[0], fault.sentence))
             .collect(),

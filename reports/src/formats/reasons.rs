@@ -97,7 +97,9 @@ pub fn named_waits(report: &Report) -> Vec<NamedWait> {
     for Explained { outage, parts } in outages::of(report) {
         let mut lengths: BTreeMap<String, u64> = BTreeMap::new();
         for part in parts.into_iter().filter(|part| part.reason.kind == Kind::Wait) {
-            if let Some(setting) = part.reason.setting.filter(|_| outage.length() >= PROMPT) {
+            if let Some(setting) = part.reason.setting
+                && outage.length() >= PROMPT
+            {
                 *lengths.entry(setting).or_default() += part.span.nanos();
             }
         }

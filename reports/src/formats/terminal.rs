@@ -161,7 +161,7 @@ impl Writer {
         if is_incident {
             self.obstacles(report);
         }
-        if let Some(result) = result.filter(|_| !is_last_caption) {
+        if !is_last_caption && let Some(result) = result {
             let heading = self.result_heading();
             self.wrapped(&heading, 16, result);
         }

@@ -222,7 +222,7 @@ impl<'t> Builder<'t> {
             EventKind::Crashed { .. } | EventKind::FaultBegan(_) | EventKind::FaultEnded { .. } => {
                 None
             }
-            EventKind::Dropped { .. } => cause.filter(|_| cause == of_node),
+            EventKind::Dropped { .. } if cause != of_node => None,
             EventKind::Viewed(_) | EventKind::TimerSet { .. } => of_node.or(Some(last)),
             _ => of_node,
         }

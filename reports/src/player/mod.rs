@@ -170,7 +170,7 @@ fn run_data(report: &Report, story: &Story, figure: &str, events_max: usize) -> 
     let trace = &report.trace;
     let graph = violations(trace).next().map(|_| CauseGraph::of(trace));
     let account = Account::of_failure(report, Detail::Lesson);
-    let account = account.filter(|_| report.preset != Preset::Poster);
+    let account = if report.preset == Preset::Poster { None } else { account };
     let chains = graph.as_ref().map(|graph| chains(report, account.as_ref(), graph));
     let chains = chains.unwrap_or_default();
     let anchors = story.steps.iter().map(|step| step.event);

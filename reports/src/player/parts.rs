@@ -89,9 +89,9 @@ pub(super) fn translated(kind: &str, mut arguments: Vec<String>) -> Vec<String> 
 }
 
 fn fact(view: &FactView, node: NodeId, nodes: &NodeList<()>) -> Part {
-    match view.caption.as_ref().filter(|_| view.weight > 0) {
-        Some(caption) => part!("caption", words::fill(caption, node, nodes)),
-        None => part!("fact", view.name, view.details_text(nodes)),
+    match view.caption.as_ref() {
+        Some(caption) if view.weight > 0 => part!("caption", words::fill(caption, node, nodes)),
+        _ => part!("fact", view.name, view.details_text(nodes)),
     }
 }
 

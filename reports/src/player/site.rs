@@ -23,7 +23,7 @@ pub struct Site {
     pub introduction: Option<String>,
     /// The chapters, in order.
     pub chapters: Vec<Chapter>,
-    /// `SearchIndex` of `web/search.d.ts`, as JSON. Without it, the site has no search.
+    /// `SearchIndex` of `web/site.d.ts`, as JSON. Without it, the site has no search.
     pub search: Option<String>,
 }
 

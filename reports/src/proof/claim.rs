@@ -86,7 +86,7 @@ impl<'t> Claim<'t> {
             let step = violated.cause.and_then(|cause| index.get(cause));
             let step = step.filter(|step| step.node.is_some());
             let last = others.last().copied().or(step).or_else(|| last_change(index, violated));
-            let first = others.first().copied().filter(|_| others.len() > 1);
+            let first = if others.len() > 1 { others.first().copied() } else { None };
             sides.extend(first.and_then(|event| Side::of(index, event)));
             sides.extend(last.and_then(|event| Side::last(index, event, violated)));
         }
@@ -200,7 +200,7 @@ impl<'t> Side<'t> {
             // A new role says more than the name of a fact.
             let is_role = |effect: &&TraceEvent| matches!(effect.what, EventKind::StateChanged(_));
             let role = index.effects(index.step_of(event)).find(is_role);
-            let role = role.filter(|_| fact_name(event).is_some());
+            let role = if fact_name(event).is_some() { role } else { None };
             let value =
                 index.predicate(role.or_else(|| main_fact(index, event)).unwrap_or(event))?;
             Some(Self { node, event, value, form: Form::Predicate, write: None })
@@ -212,7 +212,7 @@ impl<'t> Side<'t> {
         let is_witness =
             witnesses(violated).contains(&event.id) || index.operation(event).is_some();
         let is_cause = violated.cause == Some(event.id);
-        let told = Self::told(index, event).filter(|_| is_witness || is_cause);
+        let told = if is_witness || is_cause { Self::told(index, event) } else { None };
         told.or_else(|| Self::of_violation(event, violated))
     }
 

@@ -170,10 +170,9 @@ fn divergence(own: &Trace, twin: &Trace) -> Option<(EventId, String)> {
     let (_, id) = indexes.iter().filter_map(step).min()?;
     let step = indexes[0].get(id)?;
     let name = indexes[0].name(step.node?);
-    let [with, without] = [[0, 1], [1, 0]].map(|[one, other]| {
-        let lacked = |compares| surplus(&indexes[one], &indexes[other], id, compares);
-        lacked(Compares::Labels).or_else(|| lacked(Compares::Fields))
-    });
+    let [mutated, correct] = &indexes;
+    let with = own_effect(mutated, correct, id);
+    let without = own_effect(correct, mutated, id);
     let clauses = match (with, without) {
         (Some(with), Some(without)) if with != without => {
             format!("{name} {with}; without it, {name} {without}")
@@ -182,8 +181,9 @@ fn divergence(own: &Trace, twin: &Trace) -> Option<(EventId, String)> {
         (Some(with), None) => format!("{name} {with}"),
         (None, Some(without)) => format!("without it, {name} {without}"),
         (None, None) => {
-            let [one, other] = [0, 1].map(|run| indexes[run].view(step.node?, EventId(id.0 + 1)));
-            let found = phrases::differences(one?, other?).into_iter().next();
+            let (node, next) = (step.node?, EventId(id.0 + 1));
+            let (one, other) = (mutated.view(node, next)?, correct.view(node, next)?);
+            let found = phrases::differences(one, other).into_iter().next();
             found.map_or_else(
                 || format!("{name} takes another step"),
                 |Difference { name: part, values: [with, without] }| {
@@ -193,6 +193,12 @@ fn divergence(own: &Trace, twin: &Trace) -> Option<(EventId, String)> {
         }
     };
     Some((id, clauses))
+}
+
+/// What a step does in one run only. The contents of messages count if their labels are equal.
+fn own_effect(index: &Index<'_>, other: &Index<'_>, step: EventId) -> Option<String> {
+    surplus(index, other, step, Compares::Labels)
+        .or_else(|| surplus(index, other, step, Compares::Fields))
 }
 
 /// What makes two messages differ.
@@ -218,15 +224,12 @@ fn surplus(
                 EventKind::TimerSet { .. } => 3,
                 _ => 2,
             };
-            Some((
-                rank,
-                index.predicate(effect)?,
-                index
-                    .trace
-                    .fields(effect.id)
-                    .filter(|_| compares == Compares::Fields)
-                    .map(str::to_owned),
-            ))
+            let predicate = index.predicate(effect)?;
+            let fields = match compares {
+                Compares::Labels => None,
+                Compares::Fields => index.trace.fields(effect.id).map(str::to_owned),
+            };
+            Some((rank, predicate, fields))
         });
         described.collect()
     };

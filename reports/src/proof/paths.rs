@@ -36,7 +36,7 @@ impl<'t> Paths<'t> {
             }
         }
         // Two sides need nothing that has ended before their paths begin.
-        let first = paths.steps.keys().next().copied().filter(|_| claim.sides.len() > 1);
+        let first = if claim.sides.len() > 1 { paths.steps.keys().next().copied() } else { None };
         let others = claim.others.iter().filter(|event| first.is_none_or(|first| event.id > first));
         // Of many lost writes, one tells enough.
         let mut shapes: BTreeSet<_> =
@@ -196,7 +196,7 @@ impl<'t> Paths<'t> {
         let nodes = self.nodes();
         for node in nodes.iter().copied().filter(|node| !index.is_client(*node)) {
             let is_missed = |end: &&TraceEvent| {
-                let sent = index.sent(end).filter(|_| is_loss(end));
+                let sent = if is_loss(end) { index.sent(end) } else { None };
                 sent.is_some_and(|sent| receiver(sent) == Some(node) && carries(index, sent, write))
             };
             let missed = || index.back_from(until).filter(is_missed).last();

@@ -10,6 +10,10 @@ use crate::story::words::one_line;
 /// The label of a message.
 pub(super) fn label(sent: &TraceEvent) -> String {
     let EventKind::Sent { kind, label, .. } = &sent.what else { return String::new() };
+    // "sends nothing" would deny that there is a reply.
+    if *label == Reply::Value(None).to_string() {
+        return "an empty result".to_owned();
+    }
     one_line(if label.is_empty() { kind } else { label })
 }
 

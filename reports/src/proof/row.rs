@@ -134,7 +134,7 @@ pub(super) fn all<'t>(index: &Index<'t>, selection: &Selection<'t>, is_liveness:
     let mut ends = BTreeMap::new();
     for began in selection.faults.iter().filter(|it| matches!(it.what, EventKind::FaultBegan(_))) {
         let is_brief = faults::is_of_network(began) || !faults::meets(index, began, &nodes);
-        if let Some(end) = faults::end_of(index, began).filter(|_| is_brief) {
+        if is_brief && let Some(end) = faults::end_of(index, began) {
             events.remove(&end.id);
             ends.insert(began.id, end.at);
         }
@@ -170,7 +170,7 @@ fn join_crashes(index: &Index<'_>, rows: Vec<Row>) -> Vec<Row> {
     let mut joined: Vec<Row> = Vec::new();
     let mut group: Vec<&TraceEvent> = Vec::new();
     for row in rows {
-        let event = index.get(row.event).filter(|_| row.is_fault && row.notes.is_empty());
+        let event = if row.is_fault && row.notes.is_empty() { index.get(row.event) } else { None };
         group.extend(event);
         let mut told = story_faults::told(index.trace, &group);
         if event.is_some() && group.len() > 1 && told.len() == 1 {
@@ -319,7 +319,8 @@ fn describe<'t>(index: &Index<'t>, step: &'t TraceEvent, is_liveness: bool, row:
     let told = facts.iter().filter(|(_, fact)| fact.weight >= CAPTION_MIN);
     let told = told.filter_map(|(event, fact)| Some((fact.weight, index.caption(event)?)));
     let caption = told.max_by_key(|(weight, _)| *weight).map(|(_, caption)| caption);
-    for sentence in caption.into_iter().chain(obstacle(index, step).filter(|_| is_liveness)) {
+    let blocked = if is_liveness { obstacle(index, step) } else { None };
+    for sentence in caption.into_iter().chain(blocked) {
         row.note(Tone::Caption, one_line(&sentence));
     }
     facts.retain(|(_, fact)| !fact.details.is_empty());

@@ -87,7 +87,8 @@ impl<'t> Selection<'t> {
             selection.stuck = stuck::add_attempts(index, side, &mut selection.paths);
             let invoked = index.operation(side.event).map(|call| call.invoked);
             for node in selection.stuck.clone() {
-                let change = stuck::last_change(index, node).filter(|_| !index.is_client(node));
+                let change =
+                    if index.is_client(node) { None } else { stuck::last_change(index, node) };
                 if let Some(change) = change {
                     selection.paths.add_event(index, change);
                     selection.paths.follow_triggers(index, change, 1);
@@ -108,7 +109,9 @@ impl<'t> Selection<'t> {
                 // Another node can have decided its role.
                 let sender = index.sent(step).map(|sent| index.step_of(sent));
                 let decision = sender.filter(|sender| weight(index, sender).is_some());
-                if let Some(decision) = decision.filter(|_| new_role(index, step).is_some()) {
+                if let Some(decision) = decision
+                    && new_role(index, step).is_some()
+                {
                     self.add_if_room(|paths| paths.add_step(decision));
                 }
             }

@@ -103,9 +103,10 @@ fn moments<'t>(index: &Index<'t>, claim: &Claim<'t>, selection: &Selection<'t>) 
         moments.extend(servers.map(|side| (side.node, index.step_of(side.event))));
         moments.dedup_by_key(|(node, step)| (*node, step.id));
     }
-    let Some(end) = index.back_from(selection.last).next().filter(|_| moments.len() < 2) else {
+    if moments.len() >= 2 {
         return moments;
-    };
+    }
+    let Some(end) = index.back_from(selection.last).next() else { return moments };
     let of_rows = selection.paths.steps.values().rev().filter_map(|step| step.node);
     for node in selection.stuck.iter().copied().chain(of_rows) {
         let is_new = moments.iter().all(|(known, _)| *known != node);

@@ -96,7 +96,8 @@ pub(crate) fn needed<'a>(trace: &'a Trace, violation: &TraceEvent) -> Vec<&'a Tr
                 && of_nodes(fault) == Some(OfNodes::Crash)
                 && fault.node.is_some_and(|node| nodes_of(step).contains(&node))
         };
-        let armed = faults.iter().find(is_armed).filter(|_| effects.clone().next().is_none());
+        let has_effects = effects.clone().next().is_some();
+        let armed = if has_effects { None } else { faults.iter().find(is_armed) };
         needed.extend(effects.chain(armed).copied());
     }
     // Without its begin, there would be no end of a fault.

@@ -299,7 +299,8 @@ fn join_captions(first: &mut Draft, second: &Draft, are_facts: bool) {
     // The caption of a scenario or of a fact can have any subject.
     let has_other_subject = first.is_side_fault()
         || ((first.is_from_scenario() || are_facts) && !first.has_own_subject());
-    let shared_subject = second.node.filter(|_| second.has_own_subject() && !has_other_subject);
+    let shared_subject =
+        if second.has_own_subject() && !has_other_subject { second.node } else { None };
     let rest = match shared_subject {
         Some(node) => Sentence::plain(format!("It{}", second.sentence.without(node))),
         None => second.sentence.clone(),

@@ -164,11 +164,14 @@ fn marks(scene: &Scene<'_>) -> Vec<(Instant, Mark)> {
 
 /// A start closer to the first fault, if the changes since `from` would fill the figure.
 fn late_start(scene: &Scene<'_>, marks: &[(Instant, Mark)], from: Instant) -> Option<Instant> {
-    let fault = scene.first_fault().filter(|_| !scene.has_captions())?;
+    let fault = scene.first_fault()?;
+    if scene.has_captions() {
+        return None;
+    }
     let earlier =
         marks.iter().filter(|(at, mark)| *mark == Mark::Change && from < *at && *at < fault);
     let is_full = earlier.clone().count() > CHANGES_MAX / 2;
-    earlier.rev().nth(CHANGES_MAX / 8).map(|(at, _)| *at).filter(|_| is_full)
+    if is_full { earlier.rev().nth(CHANGES_MAX / 8).map(|(at, _)| *at) } else { None }
 }
 
 /// True if a state changes between the start and the fault.
@@ -229,8 +232,9 @@ fn around_violation(scene: &Scene<'_>, start: Instant, end: Instant) -> Option<(
     if let Some(cause) = links.map(|event| event.at).max().filter(|at| *at < from) {
         from = before(cause, PRELUDE).max(start);
     }
-    let to =
-        until_recovery(scene, (from, last), end).filter(|_| scene.failure.is_none()).unwrap_or(to);
+    let recovery =
+        if scene.failure.is_none() { until_recovery(scene, (from, last), end) } else { None };
+    let to = recovery.unwrap_or(to);
     let to = consequence(scene, last).map_or(to, |at| end.min(at + Duration::millis(30)).max(to));
     Some((from, to.max(from)))
 }

@@ -79,7 +79,7 @@ pub(crate) fn ranges(names: &[String]) -> Vec<String> {
         let digits = name.trim_start_matches(|c: char| !c.is_ascii_digit());
         let prefix = name.len() - digits.len();
         let plain = !digits.starts_with('0') && name.is_char_boundary(prefix);
-        let number: Option<u32> = digits.parse().ok().filter(|_| plain);
+        let number: Option<u32> = if plain { digits.parse().ok() } else { None };
         number.map(|number| (name[..prefix].to_owned(), number))
     };
     let mut runs: Vec<Vec<&String>> = Vec::new();

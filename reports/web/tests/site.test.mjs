@@ -93,7 +93,7 @@ for (const [name, size] of Object.entries(WINDOWS)) {
 test("the search ranks as `list` does", async () => {
   await page.goto(`${root}en/index.html`);
   for (const words of ["split brain", "stale read", "why can a leader not commit", "snapshot", "PreVote", "脑裂"]) {
-    const { scenarios } = JSON.parse(partitura("list", words, "--family", "raft", "--format", "json"));
+    const { scenarios } = JSON.parse(partitura("list", ...words.split(" "), "--family", "raft", "--format", "json"));
     const listed = scenarios.map(({ name }) => name).filter((name) => existsSync(join(folder, "en", name)));
     await page.fill("[name=q]", words);
     assert(listed.length > 0, words);

@@ -36,7 +36,7 @@ async function follow(hash) {
   const [file] = page.url().split("#");
   await page.goto("about:blank");
   await page.goto(`${file}#${hash}`);
-  await page.waitForSelector("#sentence");
+  await page.waitForSelector("#ask:visible, #sentence:visible");
 }
 
 async function answerRightly({ answer, choices }) {

@@ -62,7 +62,7 @@ impl Change {
         &self,
         systems: &[System],
     ) -> Result<Option<(String, String)>, Problem> {
-        let scope = self.scope.as_deref().filter(|_| self.name == "host");
+        let scope = if self.name == "host" { self.scope.as_deref() } else { None };
         let Some(host) = scope.and_then(read::valid_host) else { return Ok(None) };
         let known = failure::hosts(systems);
         if !known.contains(host.as_str()) {
@@ -90,8 +90,8 @@ impl Change {
         }
         let spellings = systems.iter().flat_map(|system| system.kind.model().spellings().options);
         let options: Vec<&str> = spellings.map(|known| known.option).collect();
-        let similar = suggest(&self.name, options.iter().copied())
-            .filter(|_| !options.contains(&self.name.as_str()));
+        let is_known = options.contains(&self.name.as_str());
+        let similar = if is_known { None } else { suggest(&self.name, options.iter().copied()) };
         let hint =
             "name a modeled option; a scope before `/` is HOST:PORT, a host or a master's name";
         Err(self.refusal("this applies to no process").hint(similar.unwrap_or(hint.to_owned())))

@@ -77,12 +77,13 @@ impl Reasons {
         let summary = study.summaries[probe];
         let is_stopped = summary.writes == Writes::Stop
             || study.lasts_as_long_as_fault(case.failure.fault, probe);
-        let recorded = self.outages.get(probe).filter(|_| summary.writes != Writes::Unaffected);
+        let recorded =
+            if summary.writes == Writes::Unaffected { None } else { self.outages.get(probe) };
         // After a failover, the client has waited for the new master and not for the paused one.
         let holds = |part: &&OutageReason| is_stopped || !is_pause(part);
         let parts: Vec<&OutageReason> = recorded.into_iter().flatten().filter(holds).collect();
         let clause = |part: &OutageReason| {
-            let setting = part.setting.as_ref().filter(|_| !has_own_setting(part));
+            let setting = if has_own_setting(part) { None } else { part.setting.as_ref() };
             let setting = setting.map(|setting| format!(" ({setting})")).unwrap_or_default();
             self.clause(part, case) + &setting
         };
@@ -278,7 +279,7 @@ fn of_loss(case: &Case<'_>, study: &Study, probe: usize) -> Option<String> {
         _ => format!("{option} \"\""),
     };
     let summary = study.summaries[probe];
-    let lasts = study.typical.schedule.lasts.filter(|_| master.fails.first);
+    let lasts = if master.fails.first { study.typical.schedule.lasts } else { None };
     let (fault, lasts) = match (summary.loss, case.failure.fault, lasts) {
         (Loss::None, _, _) => return None,
         (Loss::AllUnsaved, _, _) => {

@@ -45,7 +45,7 @@ pub(super) fn text(
     is_lesson: bool,
 ) -> String {
     let is_as_taught = is_lesson && reports.iter().all(Report::is_met);
-    let result = charts.iter().find_map(Declared::result).filter(|_| is_as_taught);
+    let result = if is_as_taught { charts.iter().find_map(Declared::result) } else { None };
     let of_report = |report: &Report| {
         let mut ending = output::ending(scenario, is_as_taught);
         ending.has_result &= result.is_none();

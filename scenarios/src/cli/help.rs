@@ -1,8 +1,10 @@
-//! The commands in `--help`, grouped by use. The argument parser has only one list of them.
+//! `--help`, which fits a screen, and `--help-all`, which groups all commands by their use.
 
 use std::fmt::Write;
 
-use clap::Command;
+use clap::{Arg, ArgAction, Command};
+
+use super::program::localize;
 
 const GROUPS: [(&str, &[&str]); 5] = [
     ("Learn and teach", &["run", "list", "show", "explain", "gallery"]),
@@ -12,27 +14,59 @@ const GROUPS: [(&str, &[&str]); 5] = [
     ("Other commands", &["verify", "bench", "completions", "man"]),
 ];
 
-/// Replaces the list of commands by their groups.
-pub(super) fn grouped(program: Command) -> Command {
+const COMMON: &[&str] = &[
+    "run",
+    "list",
+    "explain",
+    "new",
+    "gallery",
+    "test",
+    "sweep",
+    "audit",
+    "node",
+    "check-history",
+];
+
+const AFTER_COMMON: &str = "\
+Examples:
+  partitura split-brain
+  partitura split-brain --set nodes=7
+  partitura sweep raft-chaos --seeds 0..10000
+
+All commands, the kinds of exports and the exit codes: partitura --help-all
+The options of a command: partitura run --help
+";
+
+/// Replaces the help of the program by the short one, or by the one that `--help-all` asks for.
+pub(super) fn grouped(program: Command, is_complete: bool) -> Command {
+    let style = *program.get_styles().get_header();
+    let body = if is_complete {
+        let groups = GROUPS.map(|(heading, names)| group(&program, heading, names)).concat();
+        format!(
+            "{groups}{style}Arguments:{style:#}\n{{positionals}}\n\n\
+             {style}Options:{style:#}\n{{options}}{{after-help}}"
+        )
+    } else {
+        group(&program, "Common commands", COMMON) + &localize(AFTER_COMMON)
+    };
+    let flag = Arg::new("help-all").long("help-all").action(ArgAction::HelpShort);
+    let head = "{about-with-newline}\n{usage-heading} {usage}";
+    program.arg(flag.help("Print this help")).help_template(format!("{head}\n\n{body}"))
+}
+
+/// Some commands below a heading, and an empty line.
+fn group(program: &Command, heading: &str, names: &[&str]) -> String {
     let style = *program.get_styles().get_header();
     let literal = *program.get_styles().get_literal();
     let width =
         program.get_subcommands().map(|command| command.get_name().len()).max().unwrap_or(0);
-    let mut groups = String::new();
-    for (heading, names) in GROUPS {
-        let _infallible = writeln!(groups, "{style}{heading}:{style:#}");
-        for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
-            let name = command.get_name();
-            let about = command.get_about().map(ToString::to_string).unwrap_or_default();
-            let _infallible = writeln!(groups, "  {literal}{name:width$}{literal:#}  {about}");
-        }
-        groups.push('\n');
+    let mut out = format!("{style}{heading}:{style:#}\n");
+    for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
+        let name = command.get_name();
+        let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+        let _infallible = writeln!(out, "  {literal}{name:width$}{literal:#}  {about}");
     }
-    program.help_template(format!(
-        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{groups}\
-         {style}Arguments:{style:#}\n{{positionals}}\n\n\
-         {style}Options:{style:#}\n{{options}}{{after-help}}"
-    ))
+    out + "\n"
 }
 
 #[cfg(test)]

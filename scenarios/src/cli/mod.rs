@@ -110,7 +110,8 @@ fn parse(arguments: Vec<OsString>, called: &'static str) -> Result<Arguments, cl
         None => command,
     };
     let command = localize(Arguments::command()).bin_name(called).mut_subcommands(localize);
-    let mut command = help::grouped(command.mut_subcommands(with_old_flags));
+    let wants_all_help = arguments.iter().any(|word| word == "--help-all");
+    let mut command = help::grouped(command.mut_subcommands(with_old_flags), wants_all_help);
     let first = arguments.get(1).and_then(|word| word.to_str()).map(str::to_owned);
     let matches = command
         .try_get_matches_from_mut(arguments)

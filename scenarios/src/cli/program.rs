@@ -34,14 +34,29 @@ fn replace(text: &str, called: &str) -> String {
     while let Some(at) = rest.find(NAME) {
         let before = &rest[..at];
         let after = &rest[at + NAME.len()..];
-        let is_part = before.ends_with(|c: char| c.is_alphanumeric() || "-_/.".contains(c));
-        let is_command = !is_part && after.starts_with(' ');
+        let is_command = can_precede_command(before) && begins_with_argument(after);
         out.push_str(before);
         out.push_str(if is_command { called } else { NAME });
         rest = after;
     }
     out.push_str(rest);
     out
+}
+
+/// A command is a line, a column or a quotation, or follows a label. It is no part of a sentence.
+fn can_precede_command(before: &str) -> bool {
+    let plain = anstream::adapter::strip_str(before).to_string();
+    plain.is_empty() || ["\n", "  ", "`", ": ", "："].iter().any(|end| plain.ends_with(end))
+}
+
+/// True if a text begins with a space and what the program takes as its first argument.
+fn begins_with_argument(after: &str) -> bool {
+    let Some(arguments) = after.strip_prefix(' ') else { return false };
+    let is_word = |c: char| c.is_ascii_lowercase();
+    let first = arguments.split(|c: char| c.is_whitespace() || "`\x1b".contains(c)).next();
+    let first = first.unwrap_or_default();
+    // Options, files, placeholders and the names of the catalog have more than small letters.
+    !first.chars().all(is_word) || super::commands().iter().any(|command| command == first)
 }
 
 /// In the workspace, `cargo run` calls the program by a relative path. The variable is also set in
@@ -99,11 +114,15 @@ mod tests {
 
     #[test]
     fn only_commands_are_replaced() {
-        let text = "hint: `partitura list`, not partitura-out/a or my-partitura b\npartitura x";
+        let text =
+            "hint: `partitura list`, not partitura-out/a or my-partitura b\npartitura x.json";
         assert_eq!(
             replace(text, "cargo run --"),
-            "hint: `cargo run -- list`, not partitura-out/a or my-partitura b\ncargo run -- x"
+            "hint: `cargo run -- list`, not partitura-out/a or my-partitura b\ncargo run -- x.json"
         );
+        for title in ["What partitura shows", "A partitura test", "partitura finds it"] {
+            assert_eq!(replace(title, "./p"), title);
+        }
         assert_eq!(replace("a build of `partitura`", "./p"), "a build of `partitura`");
     }
 

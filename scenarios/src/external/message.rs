@@ -75,9 +75,9 @@ impl Message {
 
     /// Returns the line for the receiver. Some parsers require the `id` that Maelstrom adds.
     pub(super) fn line(&self, id: u64) -> String {
-        match self.line.strip_prefix('{').filter(|_| !self.has_id) {
-            Some(rest) => format!("{{\"id\":{id},{rest}\n"),
-            None => format!("{}\n", self.line),
+        match self.line.strip_prefix('{') {
+            Some(rest) if !self.has_id => format!("{{\"id\":{id},{rest}\n"),
+            _ => format!("{}\n", self.line),
         }
     }
 

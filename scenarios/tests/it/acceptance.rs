@@ -87,8 +87,8 @@ fn random_stages(protocol: &Entry) -> Vec<Stage> {
 /// A scenario that draws every kind of fault that the protocol survives.
 fn complete_stage(protocol: &Entry) -> Stage {
     let is_complete = |stage: &Stage| {
-        let kinds = stage.scenario.value()["chaos"]["kinds"].as_array();
-        protocol.survives.iter().all(|kind| kinds.is_some_and(|all| all.contains(&(*kind).into())))
+        let Some(chaos) = &stage.scenario.file.chaos else { return false };
+        protocol.survives.iter().all(|kind| chaos.kinds.contains(&(*kind).to_owned()))
     };
     let found = random_stages(protocol).into_iter().find(is_complete);
     found.unwrap_or_else(|| panic!("{}: no scenario draws all of SURVIVES", protocol.name))

@@ -432,7 +432,7 @@ fn unknown_names_of_the_protocol_are_refused() {
 #[test]
 fn help_lists_commands_options_and_examples() {
     let folder = Folder::new("help");
-    assert_snapshot!(folder.answer("--help"));
+    assert_snapshot!(folder.answer("--help-all"));
 }
 
 #[test]

@@ -46,8 +46,14 @@ fn new_takes_the_terms_that_list_knows() {
 }
 
 #[test]
-fn help_groups_the_commands() {
+fn help_fits_a_screen_and_names_the_complete_one() {
     let (_, out, _) = Folder::new("help").texts("--help");
+    assert!(out.lines().count() <= 24 && out.contains("partitura --help-all"), "{out}");
+}
+
+#[test]
+fn help_groups_the_commands() {
+    let (_, out, _) = Folder::new("help").texts("--help-all");
     let parts = [
         "Learn and teach:",
         "  explain ",

@@ -122,7 +122,7 @@ fn links_lead_to_files_and_headings() {
 }
 
 #[test]
-fn the_readme_is_short_and_links_every_page_in_both_languages() {
+fn the_readme_is_short_and_has_the_same_commands_in_both_languages() {
     let pages = pages_in("");
     let readme = |name: &str| pages.iter().find(|page| page.path == Path::new(name)).unwrap();
     let english = readme("README.md");
@@ -136,11 +136,30 @@ fn the_readme_is_short_and_links_every_page_in_both_languages() {
     assert_eq!(without_comments(english), without_comments(chinese));
     for readme in [english, chinese] {
         assert!(readme.text.lines().count() <= 150, "{}", readme.path.display());
-        let links: Vec<&str> = readme.links().collect();
-        for page in pages_in("docs").iter().chain(&chapters()) {
-            let is_linked = links.iter().any(|link| Path::new(link) == page.path);
-            assert!(is_linked, "{} lacks {}", readme.path.display(), page.path.display());
+        assert!(readme.links().any(|link| link == "docs/README.md"), "{}", readme.path.display());
+    }
+}
+
+#[test]
+fn each_index_links_the_pages_beside_it() {
+    for folder in ["docs", "docs/course", "docs/reference"] {
+        let (index, pages): (Vec<Page>, Vec<Page>) =
+            pages_in(folder).into_iter().partition(|page| page.path.ends_with("README.md"));
+        for page in pages {
+            let is_linked = index[0].links().any(|link| Path::new(folder).join(link) == page.path);
+            assert!(is_linked, "{folder}/README.md lacks {}", page.path.display());
         }
+    }
+}
+
+#[test]
+fn the_readme_shows_the_output_of_its_first_command() {
+    let (_, out, _) = Folder::new("readme").texts("--scenario split-brain");
+    for name in ["README.md", "README.zh-CN.md"] {
+        let text = std::fs::read_to_string(root().join(name)).unwrap();
+        let (_, rest) = text.split_once("```text\n").unwrap();
+        let (sample, _) = rest.split_once("```").unwrap();
+        assert!(out.contains(sample), "{name}: {out}");
     }
 }
 

@@ -5,7 +5,7 @@
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use partitura::cluster::hosting::{self, Findings, Link, LinkAction};
+use partitura::cluster::hosting::{self, DiskFaults, Findings, Link, LinkAction};
 use partitura::cluster::{Call, Context, Crash, Reply, Request};
 use partitura::sim_engine::{Rng, RngPurpose};
 
@@ -40,6 +40,7 @@ pub(crate) struct Machine {
     pub(crate) effects: Lock<Vec<Effect>>,
     /// The reads and writes of the current step on sockets that have ended.
     futile_calls: Lock<u32>,
+    pub(crate) disk_faults: Lock<DiskFaults>,
     rng: Lock<Rng>,
 }
 
@@ -84,6 +85,7 @@ impl Machine {
             term: Lock::default(),
             effects: Lock::new(effects),
             futile_calls: Lock::default(),
+            disk_faults: Lock::default(),
             rng: Lock::new(rng),
         }
     }
@@ -102,7 +104,8 @@ impl Machine {
         effects.push(effect);
     }
 
-    pub(crate) fn begin_step(&self) {
+    pub(crate) fn begin_step(&self, disk_faults: DiskFaults) {
+        *self.disk_faults.lock() = disk_faults;
         *self.futile_calls.lock() = 0;
     }
 

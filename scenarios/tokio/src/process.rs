@@ -10,6 +10,7 @@ use partitura::cluster::hosting::{
     self, Findings, Link, LinkAction, LinkEvent, Port, without_swallowed_panics,
 };
 use partitura::cluster::{Call, Context, Request, Server};
+use partitura::sim_engine::DiskError;
 
 use crate::deterministic::{self, Watch};
 use crate::disk::{Record, Stored, Value, among};
@@ -67,7 +68,7 @@ impl Process {
             let _entered = Entered::new(machine);
             let _watched = self.pulse.step(now);
             deterministic::set_clocks(now, hosting::wall_clock(cx));
-            machine.begin_step();
+            machine.begin_step(hosting::disk_faults(cx));
             let watch = Watch::begin(machine.id, &self.findings.escape);
             let wake = runtime.run(now, || input(machine));
             drop(watch);
@@ -165,6 +166,15 @@ impl Server for Process {
 
     fn on_synced(&mut self, cx: &mut Context<Self>, _: u64) {
         self.step(cx, |machine| machine.records.lock().complete_sync());
+    }
+
+    /// Calls on files return errors. The methods of `Disk` cannot, so a fault ends the process.
+    fn is_checked(record: &Record) -> bool {
+        record.of_file().is_some()
+    }
+
+    fn noticed_fault(record: &Record) -> Option<DiskError> {
+        record.of_file()?.noticed_fault()
     }
 
     fn leads(&self) -> Option<u64> {

@@ -233,9 +233,9 @@ impl<N: Node> Simulation<N> {
 
     /// Runs to the end.
     pub fn run(mut self) -> (Outcome, Trace) {
-        match self.node_list.detailed.take().filter(|_| self.sink.is_full()) {
-            Some(detailed) => self.process_in_outline(&detailed),
-            None => self.process_events(),
+        match self.node_list.detailed.take() {
+            Some(detailed) if self.sink.is_full() => self.process_in_outline(&detailed),
+            _ => self.process_events(),
         }
         self.finish()
     }

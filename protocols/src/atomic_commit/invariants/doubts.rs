@@ -133,8 +133,10 @@ impl Termination {
     /// replies. If they can take longer than a round, any number of rounds can fail.
     fn short_rounds(&self, txn: Txn, config: &Config) -> Option<String> {
         let needs_replies = config.variant == Variant::Quorum && self.answered.contains(&txn);
+        if !needs_replies {
+            return None;
+        }
         too_slow("a reply to an inquiry", self.reply_time, config.collect_timeout)
-            .filter(|_| needs_replies)
     }
 
     /// Returns `true` if a participant of three-phase commit needs no node that is down.
@@ -260,8 +262,10 @@ impl Invariant<CommitNode> for Termination {
                 // The vote of a participant that has not restarted may still wait for its disk.
                 let up = self.up.get(id.index()).copied().flatten();
                 let vote = *self.prepared.at(id, txn);
-                let since = vote.max(up).filter(|_| vote.is_some() || doubt.is_recovering());
-                let Some(since) = since else { continue };
+                let Some(since) = vote.max(up) else { continue };
+                if vote.is_none() && !doubt.is_recovering() {
+                    continue;
+                }
                 let plan = &logged.prepared.plan;
                 if let Err(violation) = self.check(end, (id, txn), (plan, doubt), since) {
                     // Faults of the network can have lasted until the recovery.

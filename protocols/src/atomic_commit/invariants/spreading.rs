@@ -99,7 +99,10 @@ impl Invariant<CommitNode> for DecisionsSpread {
         }
         self.waiting.retain(|it| waiting.contains(it));
         let is_over = recovery.phase == sim_engine::Phase::Ends;
-        let Some(&(node, txn)) = self.waiting.first().filter(|_| is_over) else { return Ok(()) };
+        if !is_over {
+            return Ok(());
+        }
+        let Some(&(node, txn)) = self.waiting.first() else { return Ok(()) };
         self.suspension = suspension(recovery);
         let name = node_list.name(node);
         let why = format!("{name} has not learned the decision on {txn} from a participant");

@@ -371,7 +371,11 @@ impl Case {
         // On a slow disk, PRE-COMMIT can time out before it is sent.
         let has_all_votes = self.plan.as_ref()?.branches.len() == self.voters.len();
         let is_any_up = self.voters.keys().any(|voter| started.contains_key(voter));
-        of(SUSPICION, true).filter(|_| has_all_votes && is_any_up && !self.has_sent_pre_commit)
+        if has_all_votes && is_any_up && !self.has_sent_pre_commit {
+            of(SUSPICION, true)
+        } else {
+            None
+        }
     }
 
     /// Compares the unreported decisions of a node with its log.

@@ -75,7 +75,7 @@ impl Participant {
             out.emit(Fact::Decided { txn, decision, why });
         }
         Self::stop_timers(txn, doubt.as_ref(), pending.as_ref(), out);
-        let delta = prepared.as_ref().filter(|_| decision == Decision::Commit);
+        let delta = if decision == Decision::Commit { prepared.as_ref() } else { None };
         let delta = delta.map(|prepared| prepared.delta());
         let doubt = doubt.map(|doubt| cx.monotonic() - doubt.since);
         out.emit(Fact::Done { txn, decision, by, doubt, delta });

@@ -221,9 +221,10 @@ impl Coordination {
 
     pub(super) fn on_pre_vote_reply(&mut self, io: &mut Io<'_, '_>, from: NodeId, vote: Vote) {
         self.note_term(vote.term);
-        let Some(pre_votes) = self.pre_votes.as_mut().filter(|_| is_usable(io, vote)) else {
+        let Some(pre_votes) = self.pre_votes.as_mut() else { return };
+        if !is_usable(io, vote) {
             return;
-        };
+        }
         pre_votes.push(Voter::of(io.nodes(), from));
         if is_quorum(io, &io.disk.accepted, pre_votes) {
             self.start_election(io);

@@ -154,7 +154,7 @@ impl Lineage {
     /// Returns `true` if a command explains the history of a shard. Its first committed state can
     /// be a later one, in which an empty primary has started or another primary has followed.
     fn is_ordered(&self, shard: ShardId, routing: &Shard) -> bool {
-        let forced = routing.primary().filter(|_| routing.primary_term == routing.history);
+        let forced = if routing.primary_term == routing.history { routing.primary() } else { None };
         self.orders.iter().any(|order| {
             order.shard == shard
                 && forced.is_none_or(|copy| copy.id.node == order.node)

@@ -77,7 +77,7 @@ impl Invariant<Node> for OneChain {
                 fork.other_version,
                 nodes.name(fork.other_master.unwrap_or(fork.master))
             );
-            let limit = self.lineage.fork_limit(look).filter(|_| self.zen.are_kept());
+            let limit = if self.zen.are_kept() { self.lineage.fork_limit(look) } else { None };
             let exemption = limit.map(Limit::text);
             result = Err(Violation { exemption, ..Violation::new(why, fork.events) });
         }

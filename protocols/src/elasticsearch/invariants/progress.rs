@@ -131,7 +131,10 @@ fn slow_repair(recovery: &Recovery<'_, Node>, wait: Duration) -> Option<String> 
     let can_lag = !config.is_zen() && eligible_nodes(nodes).any(|node| nodes.had_disk_error(node));
     let replacement = after("the replacement of an erased copy", config.delayed_timeout);
     let removal = after("the removal of a lagging node", config.follower_lag_timeout);
-    replacement.filter(|_| is_wiped).or(removal.filter(|_| can_lag))
+    if is_wiped && replacement.is_some() {
+        return replacement;
+    }
+    if can_lag { removal } else { None }
 }
 
 /// Progress requires all nodes. `has_tried` confirms that a shard has used up its retries.
@@ -152,8 +155,10 @@ pub(super) fn suspension(
         .or_else(|| lost_voters(recovery))
         .or_else(|| slow_repair(recovery, replies.wait))
         .or_else(|| {
-            let ends = recovery.phase == Phase::Ends;
-            lasting_split(recovery).or_else(|| stuck_shard(recovery, has_tried)).filter(|_| ends)
+            if recovery.phase != Phase::Ends {
+                return None;
+            }
+            lasting_split(recovery).or_else(|| stuck_shard(recovery, has_tried))
         })
 }
 

@@ -74,7 +74,7 @@ impl WritesSurvive {
             let synced = durable.stores.get(&shard);
             for entry in store.above(store.global_checkpoint) {
                 let is_synced = synced.and_then(|store| store.entry(entry.seq_no)) == Some(entry);
-                if let Some(write) = entry.document.filter(|_| !is_synced) {
+                if !is_synced && let Some(write) = entry.document {
                     self.unsynced.push(Unsynced { node: look.node, write });
                 }
             }
@@ -156,7 +156,7 @@ impl Invariant<Node> for WritesSurvive {
             self.lineage
                 .excuse(shard, record.invoked, record.ended.as_ref()?.event)
                 .or(self.exposed.contains(&Document { key, value }).then_some(UNSYNCED))
-                .or(self.lineage.split_of(shard).filter(|_| is_gone))
+                .or(if is_gone { self.lineage.split_of(shard) } else { None })
         };
         // The primaries come first, then one more replica of each shard at a time.
         let judge = |lost: &mut LostWrites, rank: usize| {

@@ -80,7 +80,8 @@ pub(super) fn replies(
     link: &Link,
     disk: DiskSpec,
 ) -> Result<Replies, &'static str> {
-    let Some(reply_timeout) = config.reply_timeout().filter(|_| link.loss == 0) else {
+    let reply_timeout = if link.loss == 0 { config.reply_timeout() } else { None };
+    let Some(reply_timeout) = reply_timeout else {
         return Err("a lost segment can block a connection for any time");
     };
     let ensemble = converted(node_list, HdfsRole::in_zookeeper);

@@ -185,8 +185,10 @@ impl Leader {
     /// Returns the end of a record that an idempotent producer has sent before.
     fn earlier_copy(&self, turn: &mut Turn<'_, '_>, record: Request) -> Result<Option<u64>, Error> {
         let partition = self.local.partition;
-        let last = self.producers.get(&record.session).filter(|_| turn.cx.config().is_idempotent());
-        let Some(&end) = last else { return Ok(None) };
+        if !turn.cx.config().is_idempotent() {
+            return Ok(None);
+        }
+        let Some(&end) = self.producers.get(&record.session) else { return Ok(None) };
         let entry = turn.host.log(partition).entry(end).expect("a leader does not truncate");
         match record.seq.cmp(&entry.payload().seq) {
             std::cmp::Ordering::Greater => Ok(None),

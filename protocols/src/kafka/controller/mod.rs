@@ -66,7 +66,8 @@ fn explain_if_offline(
         {
             return Some(waits::sole_replica(partition, only));
         }
-        let members = state.members().chain(state.last_leader.filter(|_| state.elr.is_empty()));
+        let last_leader = if state.elr.is_empty() { state.last_leader } else { None };
+        let members = state.members().chain(last_leader);
         Some(waits::offline(partition, members.collect(), running().collect()))
     });
     if running().next().is_some() {

@@ -104,7 +104,9 @@ impl Account {
         for (id, replica) in self.replicas.iter_mut() {
             replica.elected_despite.take_if(|_| !state.members().any(|member| member == *id));
         }
-        if let Some(leader) = state.leader.filter(|_| self.state.partition_epoch > 0 && !had_member)
+        if let Some(leader) = state.leader
+            && self.state.partition_epoch > 0
+            && !had_member
         {
             let cause = match self.state.claim_of(leader) {
                 Claim::LastLeader => Some(Cause::LostTail),
@@ -261,7 +263,8 @@ impl Account {
             self.report(look, look.node, common);
         }
         // Only the election of another leader lets a follower discard what it has confirmed.
-        let confirmed = self.confirmed.remove(&look.node).filter(|_| !self.awaits_reset());
+        let confirmed = self.confirmed.remove(&look.node);
+        let confirmed = if self.awaits_reset() { None } else { confirmed };
         let kept = self.committed.max(confirmed.unwrap_or(0));
         self.confirmed.clear();
         for (end, entry) in (common + 1..).zip(self.log.entries_after(common, u32::MAX)) {

@@ -170,8 +170,7 @@ impl Invariant<KafkaNode> for WritesSurvive {
                 (Some(Cause::Uncommitted) | None, _) => None,
             }
         };
-        let only_leader =
-            accounts.first().filter(|_| accounts.len() == 1).and_then(|own| own.leader);
+        let only_leader = if accounts.len() == 1 { accounts[0].leader } else { None };
         let holder = only_leader.map_or("the topic", |leader| end.node_list().name(leader));
         let crashes = self.crashes.iter().filter(|(id, _)| end.node_list().is_powered_off(**id));
         let power_failures = crashes.map(|(_, crash)| *crash).filter(|_| !vanished.is_empty());

@@ -171,7 +171,9 @@ impl ExpiringLock {
         } else {
             self.phase = Phase::Hold;
             self.valid = config.expires().then(|| self.term(cx, config.ttl));
-            if let Some(validity) = validity.filter(|_| config.stops_when_lost) {
+            if config.stops_when_lost
+                && let Some(validity) = validity
+            {
                 out.set_timer(Timer::Client(Alarm::Validity), validity);
             }
             if let Some(renewals) = config.renewals() {

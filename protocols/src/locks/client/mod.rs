@@ -180,8 +180,8 @@ impl Client {
     /// The time in which a holder can rely on a lock that expires.
     fn validity(&self) -> Option<Term> {
         match &self.lock {
-            Lock::Expiring(lock) => lock.valid.filter(|_| self.holds()),
-            Lock::Queued(_) => None,
+            Lock::Expiring(lock) if self.holds() => lock.valid,
+            Lock::Expiring(_) | Lock::Queued(_) => None,
         }
     }
 

@@ -69,10 +69,14 @@ impl<'a> Timing<'a> {
             let third = Duration::nanos(config.session_timeout().as_nanos() / 3);
             return too_slow("a connection", trip.times(4), third);
         }
-        let contention = too_slow("an attempt of each client", trip.times(clients), config.retry);
-        too_slow("a request", trip.times(2), config.timeout)
-            .or(too_slow("an attempt", trip.times(4), config.ttl).filter(|_| config.expires()))
-            .or(contention.filter(|_| config.design == Design::Redlock))
+        let expiry =
+            if config.expires() { too_slow("an attempt", trip.times(4), config.ttl) } else { None };
+        let contention = if config.design == Design::Redlock {
+            too_slow("an attempt of each client", trip.times(clients), config.retry)
+        } else {
+            None
+        };
+        too_slow("a request", trip.times(2), config.timeout).or(expiry).or(contention)
     }
 
     /// The time for an election or a failover, for abandoned locks to expire, and for one wait.

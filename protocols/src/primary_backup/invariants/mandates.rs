@@ -57,9 +57,11 @@ impl Mandates {
             Message::Grant { view, requested } => {
                 self.note_view(to, view);
                 let is_later = self.leases.get(&to).is_none_or(|lease| lease.sent < *requested);
-                self.leases.extend(
-                    self.clocks.request(to, *requested).filter(|_| is_later).map(|it| (to, it)),
-                );
+                if let Some(lease) = self.clocks.request(to, *requested)
+                    && is_later
+                {
+                    self.leases.insert(to, lease);
+                }
             }
             _ => {}
         }

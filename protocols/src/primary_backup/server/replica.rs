@@ -169,7 +169,7 @@ impl Replica {
         let renews = self.primary.is_some() && cx.config().leases;
         let message = if renews { Message::Renew } else { Message::Heartbeat };
         out.send(self.manager, message(self.status()));
-        if let Some(retry) = cx.config().renewal_retry.filter(|_| renews) {
+        if renews && let Some(retry) = cx.config().renewal_retry {
             out.set_timer(Alarm::Renew, retry);
         }
     }

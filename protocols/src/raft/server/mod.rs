@@ -312,10 +312,10 @@ impl Server {
         }
         let term = self.durable.term;
         let emits_fact = cx.config().profile == Profile::Paper;
-        if let Some(lost) = self.leader.filter(|_| emits_fact) {
+        if emits_fact && let Some(lost) = self.leader {
             out.emit(Fact::LeaderLost { leader: lost, term });
         }
-        if let Some(leader) = leader.filter(|_| emits_fact) {
+        if emits_fact && let Some(leader) = leader {
             out.emit(Fact::LeaderElected { leader, term });
         }
         self.leader = leader;

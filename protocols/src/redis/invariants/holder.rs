@@ -95,7 +95,7 @@ impl Holder {
         let saved = || saved_version(server, histories);
         let earlier = if look.moment == Moment::Boot { saved() } else { self.version };
         let is_reset = before.is_some_and(|before| before.resets != now.resets);
-        let earlier = earlier.filter(|_| !is_reset);
+        let earlier = if is_reset { None } else { earlier };
         self.note_alteration(look, server, before, now);
         self.version = if now.is_loading {
             saved()

@@ -76,8 +76,10 @@ impl Invariant<RedisNode> for BoundedLag {
         let accepts = |message: &Message| {
             matches!(message, Message::Reply { reply: Reply::Ok | Reply::Number(_), .. })
         };
-        let accepted = look.sent().find(|(_, _, message)| accepts(message));
-        let Some((event, ..)) = accepted.filter(|_| has_changed && is_current) else {
+        if !has_changed || !is_current {
+            return Ok(());
+        }
+        let Some((event, ..)) = look.sent().find(|(_, _, message)| accepts(message)) else {
             return Ok(());
         };
         let config = own_config(look);

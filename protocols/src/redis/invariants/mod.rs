@@ -160,5 +160,5 @@ pub(super) fn has_waited(look: &Look<'_, RedisNode>, effect: EventId) -> bool {
 
 /// Returns the server in the state in which it emitted a fact.
 fn emitter<'a>(look: &Look<'a, RedisNode>, fact: EventId) -> Option<&'a Server> {
-    stepped(look).filter(|_| !has_waited(look, fact))
+    if has_waited(look, fact) { None } else { stepped(look) }
 }

@@ -96,7 +96,10 @@ impl Sentinel {
         assert_eq!(self.failover.phase, Phase::None, "a Sentinel runs one failover at a time");
         let now = cx.local_now();
         out.explain_wait(|| {
-            let length = now.since(self.failover.started_at.filter(|_| !is_forced)?);
+            if is_forced {
+                return None;
+            }
+            let length = now.since(self.failover.started_at?);
             let pause = cx.config().sentinel.failover_timeout.times(2);
             // A Sentinel that needs a failover only now has not waited for it.
             let down_for = now.since(self.master.down_since?);
@@ -228,7 +231,7 @@ impl Sentinel {
     /// Gives up if the promotion takes too long. The replica may still become a master.
     fn check_timeout(&mut self, cx: &Cx<'_>, now: Instant, out: &mut Out) {
         let is_over = now.since(self.failover.since) > cx.config().sentinel.failover_timeout;
-        if let Some(replica) = self.failover.promoted.filter(|_| is_over) {
+        if is_over && let Some(replica) = self.failover.promoted {
             let of = self.master.subject(self.master.node);
             out.emit(Fact::Sentinel(SentinelEvent::PromotionTimedOut { of, replica }));
             self.abort_failover(cx, now, out);

@@ -195,10 +195,10 @@ impl Monitored {
         let of = self.subject(tick.master);
         if silent > down_after || has_wrong_role || is_rebooting {
             if self.down_since.is_none() {
-                let (why, time) = match self.rebooted_at.filter(|_| is_rebooting) {
+                let (why, time) = match self.rebooted_at {
                     _ if silent > down_after => ("no valid reply", silent),
-                    Some(at) => ("no PONG", now.since(at)),
-                    None => ("role:slave", now.since(self.info.role_since)),
+                    Some(at) if is_rebooting => ("no PONG", now.since(at)),
+                    _ => ("role:slave", now.since(self.info.role_since)),
                 };
                 if self.kind == SubjectKind::Master {
                     let length = time.max(self.link.unanswered_for(now));

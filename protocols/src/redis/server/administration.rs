@@ -59,7 +59,7 @@ impl Server {
     fn administrate(&mut self, cx: &mut Cx<'_>, admin: &Admin, out: &mut Out) -> Outcome {
         let drops_data = admin.exit().is_some_and(|exit| exit.saves == Some(false));
         let refusal = access(admin).and_then(|access| self.refusal(cx, access));
-        if let Some(why) = refusal.filter(|_| !drops_data) {
+        if !drops_data && let Some(why) = refusal {
             return Err(why);
         }
         if access(admin).is_some() && self.postpone_admin(admin) {

@@ -46,7 +46,9 @@ impl Server {
     ) -> Option<Reply> {
         let ends_script = |why: &Refusal| *why == Refusal::Busy && *command == Command::ScriptKill;
         if let Some(why) = self.refusal(cx, Access::of(command)).filter(|why| !ends_script(why)) {
-            if let Some(obstacle) = Obstacle::of(why).filter(|_| *command != Command::Ping) {
+            if let Some(obstacle) = Obstacle::of(why)
+                && *command != Command::Ping
+            {
                 out.explain(|| obstacle.meaning(cx.config()));
             }
             return Some(Reply::Error(why));

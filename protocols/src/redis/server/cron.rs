@@ -24,7 +24,9 @@ impl Server {
         out.set_timer(Timer::Cron, PERIOD);
         if self.skips_periodic_work() {
             // While it loads a snapshot, a replica shows that it is alive.
-            if let Some(master) = self.master.as_ref().filter(|_| self.is_loading()) {
+            if let Some(master) = self.master.as_ref()
+                && self.is_loading()
+            {
                 out.transmit(master.link(), Message::Newline);
             }
             return;

@@ -298,7 +298,7 @@ impl Server {
         self.position.id = replid;
         // Only the server that begins a history reports where.
         let replid2 = Some(before.id);
-        let second_offset = Some(next).filter(|_| cause != "continue");
+        let second_offset = if cause == "continue" { None } else { Some(next) };
         out.emit(Fact::IdChange { replid, replid2, second_offset, cause, before });
     }
 

@@ -193,7 +193,7 @@ impl Server {
 
     /// The leader knows whether the session is open.
     pub(super) fn on_revalidated(&mut self, id: Session, is_open: bool, out: &mut Out) {
-        let session = Some(id).filter(|_| is_open);
+        let session = if is_open { Some(id) } else { None };
         if let Some(connection) = self.clients.of(id) {
             connection.is_open = is_open;
             connection.session = session;

@@ -184,7 +184,9 @@ impl Server {
         // The leader has every committed transaction, so these were only proposed.
         out.persist(&mut self.durable, Delta::TruncateAfter(after));
         out.emit(Fact::LogTruncated { dropped: words.join(", "), after: keep, leader });
-        if let Some(late) = last.filter(|_| cx.mutant(WRITER_SURVIVES)) {
+        if let Some(late) = last
+            && cx.mutant(WRITER_SURVIVES)
+        {
             out.persist(&mut self.durable, Delta::Append(late));
         }
         if cx.mutant(TRUNC_LOG_ONLY) {

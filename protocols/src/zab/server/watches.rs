@@ -40,7 +40,9 @@ impl Watches {
             self.trigger((*kind, path), what, zxid, out);
         }
         self.notify_ancestors(path, what, zxid, out);
-        if let Some(parent) = path.parent().filter(|_| what != Watched::Changed) {
+        if let Some(parent) = path.parent()
+            && what != Watched::Changed
+        {
             // The list of an operation begins to exist with its first child.
             for kind in [Exists, Children, Persistent] {
                 self.trigger((kind, parent), Watched::Children, zxid, out);
@@ -80,9 +82,12 @@ impl Server {
     ) {
         let zxid = self.applied_zxid();
         for watch in watches {
-            match self.tree.changed_since(watch, seen).filter(|_| !cx.mutant(FORGOTTEN_CHANGE)) {
-                Some(what) => send(client, Message::WatchEvent { watch, what, zxid }, out),
-                None => self.clients.watches.add(watch, client),
+            if let Some(what) = self.tree.changed_since(watch, seen)
+                && !cx.mutant(FORGOTTEN_CHANGE)
+            {
+                send(client, Message::WatchEvent { watch, what, zxid }, out);
+            } else {
+                self.clients.watches.add(watch, client);
             }
         }
     }

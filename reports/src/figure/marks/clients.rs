@@ -23,7 +23,10 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let lost = lost_writes(scene);
     for index in &frame.chosen.ops {
         let op = &scene.ops[*index];
-        let Some(y) = frame.lanes.y(op.client).filter(|_| frame.shows(op.from)) else { continue };
+        let Some(y) = frame.lanes.y(op.client) else { continue };
+        if !frame.shows(op.from) {
+            continue;
+        }
         let crash = scene.downs.iter().find(|down| down.node == op.client && down.from >= op.from);
         let ends = op.end.map(|(at, ..)| at).into_iter().chain(crash.map(|down| down.from));
         let (x1, x2) = frame.across(op.from, ends.min());
@@ -125,7 +128,7 @@ fn labels(
     let right = rect.right() - if end == OpEnd::Unknown { 90 } else { 60 };
     let glyph: String = short.chars().take(1).collect();
     // The value that a read returns is never left out.
-    let value = read_value(op).filter(|_| matches!(end, OpEnd::Ok | OpEnd::Wrong));
+    let value = if matches!(end, OpEnd::Ok | OpEnd::Wrong) { read_value(op) } else { None };
     let least = if value.is_some() { short } else { &glyph };
     for outcome in [long, short, least].map(|text| tag(text, end.token())) {
         let from = left + name.rect.w;

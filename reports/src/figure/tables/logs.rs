@@ -266,7 +266,7 @@ fn commit_note(
         return "";
     }
     let logs = shot.logs();
-    let index = shot.difference.filter(|_| !is_tangled(&logs));
+    let index = if is_tangled(&logs) { None } else { shot.difference };
     let last = |row: usize| shot.nodes[row].1.as_ref()?.last().map(entry);
     let is_new = row.checked_sub(1).and_then(last) != last(row);
     match last(row).filter(|last| is_new && Some(last.0) == index) {

@@ -91,8 +91,10 @@ pub(super) fn blame_drop(faults: &[Hindrance<'_>], part: Part) -> Vec<Part> {
 }
 
 fn drop_behind(faults: &[Hindrance<'_>], part: &Part) -> Option<Part> {
-    let (node, lack) =
-        part.reason.caption.as_ref().filter(|_| part.reason.kind == Kind::Blocked)?;
+    if part.reason.kind != Kind::Blocked {
+        return None;
+    }
+    let (node, lack) = part.reason.caption.as_ref()?;
     let needed = lack.values.iter().find_map(|(_, value)| match value {
         Detail::Nodes(nodes) => Some(nodes),
         _ => None,

@@ -33,7 +33,10 @@ fn down_together(walk: &Walk<'_, '_>, part: &Part) -> Option<Part> {
             && faults.iter().any(is_with_it)
     };
     let mut nodes: Vec<NodeId> = node_list.ids().filter(is_alike).collect();
-    let last = nodes.pop().filter(|_| !nodes.is_empty() && blamed.to != Instant::NEVER)?;
+    let last = nodes.pop()?;
+    if nodes.is_empty() || blamed.to == Instant::NEVER {
+        return None;
+    }
     let values = vec![("others", Detail::Nodes(nodes))];
     let what = Caption { template: "{others} and {node} are down", values };
     Some(Part { span: part.span, reason: Reason::captioned(walk.scene, Kind::Fault, last, what) })

@@ -154,7 +154,10 @@ fn all_down(scene: &Scene<'_>, fault: &Hindrance<'_>) -> Option<Reason> {
     nodes.retain(|node| !scene.is_client(*node));
     nodes.order();
     let is_among = nodes.len() > 1 && nodes.iter().any(|node| fault.is_down(*node));
-    let last = nodes.pop().filter(|_| is_among)?;
+    if !is_among {
+        return None;
+    }
+    let last = nodes.pop()?;
     let values = vec![("others", Detail::Nodes(nodes))];
     let what = Caption { template: "{others} and {node} are down", values };
     Some(Reason::captioned(scene, Kind::Fault, last, what))
@@ -241,11 +244,12 @@ pub(super) fn unexplained(walk: &Walk<'_, '_>, span: Window) -> Reason {
     }
     let [op] = during[..] else { return Reason::open() };
     let mut tried = attempts(walk, Window { from: op.from, ..span });
-    let only = tried.next().filter(|_| tried.all(|(at, _)| at == span.to));
-    only.map_or_else(Reason::open, |(_, server)| {
-        let hop = Hop { from: walk.client, to: server };
-        Reason::of_hop(walk.scene, Kind::Unknown, hop, "{node} waits for the reply of {peer}")
-    })
+    let Some((_, server)) = tried.next() else { return Reason::open() };
+    if tried.any(|(at, _)| at != span.to) {
+        return Reason::open();
+    }
+    let hop = Hop { from: walk.client, to: server };
+    Reason::of_hop(walk.scene, Kind::Unknown, hop, "{node} waits for the reply of {peer}")
 }
 
 /// The last thing that a node has lacked in an interval.

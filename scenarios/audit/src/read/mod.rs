@@ -121,8 +121,8 @@ fn deployment(inputs: &[Input]) -> Result<Deployment, Refusal> {
     }
     let mut files_skipped: Vec<String> = unused().map(|input| input.path.clone()).collect();
     // A container runs the version of its image, wherever its file comes from.
-    let of_windows =
-        version::of_windows_port(&sections, inputs).filter(|_| launches.projects.is_empty());
+    let is_native = launches.projects.is_empty();
+    let of_windows = if is_native { version::of_windows_port(&sections, inputs) } else { None };
 
     let (found, templates) = without_templates(sections, inputs, &mut notes)?;
     if found.is_empty() {
@@ -143,7 +143,7 @@ fn deployment(inputs: &[Input]) -> Result<Deployment, Refusal> {
     let mut systems = Vec::new();
     for Found { path, kind, name, processes } in found {
         notes.missing_timeouts(kind, &processes);
-        let implied = of_windows.clone().filter(|_| !kind.is_ensemble());
+        let implied = if kind.is_ensemble() { None } else { of_windows.clone() };
         let version = versions.nearest(kind, path).or(implied);
         systems.push(System { kind, name, processes, version });
     }

@@ -75,10 +75,11 @@ pub(super) fn split(input: &Input) -> Vec<Section<'_>> {
         }
     }
     // In a folder, a command can be in any program or Makefile.
+    let is_build_file = path.ends_with("file"); // Such as Makefile and Dockerfile.
     let is_paste = input.is_named
         || path == STDIN
         || is_among(paths::ending(path), PASTES)
-        || (paths::ending(path).is_empty() && !path.ends_with("file"));
+        || (paths::ending(path).is_empty() && !is_build_file);
     let has_command = |section: &Section<'_>| {
         section.format == Format::Command
             && section.lines.iter().any(|&line| command(line).is_some())

@@ -91,7 +91,7 @@ pub(super) fn of_line(text: &str) -> Option<Version> {
     if let Some(number) = of_endpoint_status(&text) {
         return Some(Version { product: "etcd", number });
     }
-    let directive = text.split('"').nth(1).filter(|_| text.starts_with(char::is_numeric));
+    let directive = if text.starts_with(char::is_numeric) { text.split('"').nth(1) } else { None };
     let directive = directive.or_else(|| text.split_whitespace().next())?;
     is_among(directive, VALKEY_DIRECTIVES)
         .then(|| Version { product: "Valkey", number: Vec::new() })

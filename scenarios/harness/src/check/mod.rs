@@ -7,12 +7,14 @@ mod rules;
 mod set;
 mod spellings;
 mod steps;
+mod survived;
 mod topology;
 
 pub use crate::document::{read, read_at_most};
 pub(crate) use nodes::nodes_path;
 pub use nodes::{NodeFile, nodes_of};
 pub(crate) use rules::check_delay;
+pub(crate) use survived::ALL_SURVIVED;
 pub(crate) use topology::{check_links, topology};
 
 use serde_json::Value;
@@ -101,7 +103,8 @@ impl Scenario {
         variant: Option<VariantFile>,
         argument: String,
     ) -> Result<Self, Problem> {
-        let file: ScenarioFile = document.typed()?;
+        let mut file: ScenarioFile = document.typed()?;
+        survived::expand(&mut file, &registry).map_err(|complaint| document.problem(complaint))?;
         check(&file).map_err(|complaint| document.problem(complaint))?;
         Ok(Self {
             registry,

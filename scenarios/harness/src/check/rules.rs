@@ -9,8 +9,8 @@ use super::steps::check_step;
 use super::topology::topology;
 use crate::document::{Complaint, Path};
 use crate::file::{
-    ChaosFile, DURATION_MAX, EVENTS_MAX, FAULTS_MAX, FORMAT, KnobsFile, STEPS_MAX, SYSTEMS_MAX,
-    ScenarioFile, SpanFile, VARIANTS_MAX, WorkloadFile,
+    ChaosFile, DURATION_MAX, EVENTS_MAX, FAULTS_MAX, FORMAT, KnobsFile, NAME_MAX, STEPS_MAX,
+    SYSTEMS_MAX, ScenarioFile, SpanFile, VARIANTS_MAX, WorkloadFile,
 };
 
 pub(super) type Checked = Result<(), Complaint>;
@@ -285,7 +285,7 @@ fn filled(text: &str, path: &Path) -> Checked {
 /// Checks a name that selectors refer to. It must not be a selector itself.
 pub(crate) fn plain_name(name: &str, thing: &str, path: &Path) -> Checked {
     let fits = |c: char| c.is_alphanumeric() || "-_.".contains(c);
-    let is_plain = (1..=24).contains(&name.chars().count()) && name.chars().all(fits);
+    let is_plain = (1..=NAME_MAX).contains(&name.chars().count()) && name.chars().all(fits);
     if !is_plain || Selector::parse(name).name() != Some(name) {
         let hint = "use up to 24 letters, digits, `-`, `_` and `.`; selectors such as `leader` are \
                     reserved";

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use protocols_kit::{RecoveryWatch, Role, liveness, safety};
 use sim_engine::{
-    End, EventId, Invariant, InvariantInfo, Look, Reads, Recovery, Role as _, Violation,
+    Duration, End, EventId, History, Instant, Invariant, InvariantInfo, Look, Reads, Recovery,
+    Role as _, Violation,
 };
 
 use super::host::{Config, HostNode, in_one_line, server_id};
@@ -62,6 +63,7 @@ impl Closure {
             check: (self.copy)(),
             watch: RecoveryWatch::default(),
             exercised: 0,
+            second_try: None,
         })
     }
 }
@@ -73,6 +75,8 @@ struct Asserted {
     check: Check,
     watch: RecoveryWatch,
     exercised: u64,
+    /// If it has failed while clients were at work: the earliest end that judges it again.
+    second_try: Option<Instant>,
 }
 
 impl fmt::Debug for Asserted {
@@ -90,6 +94,12 @@ impl Asserted {
             Violation::new(in_one_line(why), witness)
         })
     }
+}
+
+/// True if an operation is open, or has ended less than `quiet` ago.
+fn is_busy(history: &History, now: Instant, quiet: Duration) -> bool {
+    let mut ends = history.operations.iter().map(|record| record.ended.as_ref());
+    ends.any(|ended| ended.is_none_or(|ended| now < ended.at + quiet))
 }
 
 impl Invariant<HostNode> for Asserted {
@@ -123,7 +133,17 @@ impl Invariant<HostNode> for Asserted {
         let config = recovery.config();
         let occasion = Occasion::End(recovery.history);
         let moment = Moment { at: recovery.at, nodes: recovery, config, occasion };
-        self.judge(moment, Some(recovery.event))
+        let result = self.judge(moment, Some(recovery.event));
+        // Correct servers differ while an operation is on its way to some of them.
+        if let Some(quiet) = config.quiet_end
+            && result.is_err()
+            && is_busy(recovery.history, recovery.at, quiet)
+        {
+            self.exercised -= 1;
+            self.second_try = Some(recovery.at + quiet);
+            return Ok(());
+        }
+        result
     }
 
     fn suspension_reason(&self) -> Option<&str> {
@@ -131,10 +151,12 @@ impl Invariant<HostNode> for Asserted {
     }
 
     fn at_end(&mut self, end: &End<'_, HostNode>) -> Result<(), Violation> {
-        if self.when != When::AtEnd {
+        let config = end.config();
+        // Only the minimizer cuts a run shorter than that.
+        let is_retried = self.second_try.is_some_and(|earliest| earliest <= end.at);
+        if self.when != When::AtEnd && !is_retried {
             return Ok(());
         }
-        let config = end.config();
         let moment =
             Moment { at: end.at, nodes: end, config, occasion: Occasion::End(end.history) };
         self.judge(moment, None)

@@ -15,11 +15,11 @@ use sim_engine::{
 
 use super::calls::Call;
 use super::client::{AtMostOnce, addressee};
-use super::hosting::{Link, LinkAction, LinkEvent, Port};
-use super::process::{Clocks, Input, Message, Process, Program, Record};
+use super::hosting::{DiskFaults, Link, LinkAction, LinkEvent, Port};
+use super::process::{Input, MachineState, Message, Process, Program, Record};
 use super::server::{Action, Crash, Situation};
 use super::sessions::{self, Sessions};
-use super::values::{Append, Disk, Fact, Timer, Wire, opaque};
+use super::values::{Disk, DiskChange, Fact, Timer, Wire, opaque};
 use crate::sweep::catch;
 
 /// The range of the time until a wake-up, in nanoseconds. Time passes even if a clock drifts.
@@ -34,6 +34,8 @@ pub(super) type HostNode = ServiceNode<Host>;
 pub(super) struct Config {
     client_retry: Duration,
     client_give_up: Duration,
+    /// The time without new operations that a check after the faults gets for a second try.
+    pub(super) quiet_end: Option<Duration>,
     /// See [`Run::file_state`](super::hosting::Run::file_state). Only `explore` sets it.
     file_state: Option<u64>,
     /// `None` until the run is built.
@@ -57,6 +59,7 @@ impl Default for Config {
         Self {
             client_retry: Duration::millis(30),
             client_give_up: Duration::millis(300),
+            quiet_end: None,
             file_state: None,
             program: None,
             main: None,
@@ -146,10 +149,10 @@ impl Service for Host {
             file_state: config.file_state,
         };
         let program = config.program.expect("each run is built with it");
-        let written = disk.changes();
+        let written = disk.changes;
         Self {
             program,
-            process: (program.create)(situation, &disk.0),
+            process: (program.create)(situation, &disk.records),
             role: config.roles[cx.id().index()],
             actions: Vec::new(),
             disk: Disk::default(),
@@ -174,8 +177,12 @@ impl Service for Host {
         };
         let now = cx.monotonic();
         let input = self.input(cx, event, out);
+        let disk = DiskFaults {
+            is_full: cx.node_list().is_disk_full(cx.id()),
+            fails_syncs: cx.node_list().is_sync_failing(cx.id()),
+        };
         let term = catch(|| {
-            self.deliver(input, now, cx.local_now());
+            self.deliver(input, now, cx.local_now(), disk);
             self.process.leads()
         });
         self.set_wake_timer(now, out);
@@ -214,7 +221,7 @@ impl Host {
     /// The server, unless it waits for a sync: real code would not have reached this state yet.
     #[inline]
     pub(super) fn settled(&self, disk: &Disk) -> Option<&dyn Any> {
-        self.running().filter(|_| disk.changes() >= self.synced)
+        self.running().filter(|_| disk.changes >= self.synced)
     }
 
     /// Returns what an event means to the server, and keeps its ticks going.
@@ -264,11 +271,11 @@ impl Host {
         })
     }
 
-    fn deliver(&mut self, input: Option<Input>, now: Instant, wall: Instant) {
+    fn deliver(&mut self, input: Option<Input>, now: Instant, wall: Instant, disk: DiskFaults) {
         let since_zero = |time: Instant| std::time::Duration::from_nanos(time.nanos());
-        let clocks = Clocks { monotonic: since_zero(now), wall: since_zero(wall) };
+        let machine = MachineState { monotonic: since_zero(now), wall: since_zero(wall), disk };
         if let Some(input) = input {
-            self.process.take(clocks, input);
+            self.process.take(machine, input);
         }
         while self.program.is_ordered
             && let Some((peer, input)) = self.sessions.take(now)
@@ -277,7 +284,7 @@ impl Host {
                 sessions::Input::Connected => Input::Connected { peer },
                 sessions::Input::Message(message) => Input::Message { from: peer, message },
             };
-            self.process.take(clocks, input);
+            self.process.take(machine, input);
         }
     }
 
@@ -313,7 +320,7 @@ impl Host {
                 Action::Link(link, LinkAction::Close) => out.close(link.id()),
                 Action::Write(record) => {
                     self.written += 1;
-                    let append = Append(Some(record), Vec::new());
+                    let append = DiskChange::Append(record);
                     // A power failure can tear only the last write, so that should be a record.
                     if actions.next_if(|next| matches!(next, Action::Sync)).is_some() {
                         self.synced = self.written;
@@ -329,16 +336,16 @@ impl Host {
                 }
                 Action::Delete { positions } => {
                     self.written += 1;
-                    out.persist_lazily(&mut self.disk, Append(None, positions));
+                    out.persist_lazily(&mut self.disk, DiskChange::Delete { positions });
                 }
                 Action::StartSync { token } => {
                     self.tokens.push_back(token);
-                    out.persist_in_background(&mut self.disk, Append::SYNC);
+                    out.persist_in_background(&mut self.disk, DiskChange::Sync);
                 }
                 Action::Sync if self.synced == self.written => {}
                 Action::Sync => {
                     self.synced = self.written;
-                    out.persist(&mut self.disk, Append::SYNC);
+                    out.persist(&mut self.disk, DiskChange::Sync);
                 }
                 Action::Answer { request, answer } => {
                     let (client, seq) = addressee(request);
@@ -347,7 +354,7 @@ impl Host {
                 Action::Note(text) => out.emit_now(Fact::Note(text)),
             }
         }
-        self.disk.0.clear();
+        self.disk.records.clear();
     }
 
     fn set_term(&mut self, term: Option<u64>, out: &mut Out<Self>) {

@@ -79,6 +79,17 @@ pub const fn wall_clock<S: Server>(cx: &Context<S>) -> Duration {
     cx.wall_clock
 }
 
+/// The faults `full-disk` and `fail-sync`, which a guest applies to its own calls.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct DiskFaults {
+    pub is_full: bool,
+    pub fails_syncs: bool,
+}
+
+pub const fn disk_faults<S: Server>(cx: &Context<S>) -> DiskFaults {
+    cx.disk_faults
+}
+
 /// The two ports of a connection of TCP.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Port {

@@ -9,6 +9,7 @@ mod calls;
 mod checks;
 mod client;
 mod contents;
+mod faults;
 mod host;
 #[doc(hidden)]
 pub mod hosting;
@@ -170,6 +171,10 @@ impl<S: Server> Cluster<S> {
     /// Adds a liveness property. `check` asserts it once, `chaos.within` after the faults and the
     /// actions have ended; that is 1.8 s unless it is [set](Self::set). The test fails if it is
     /// due in no run.
+    ///
+    /// The clients stop at that time, but their last operations can still be under way. If `check`
+    /// fails then, it is called again at the end of the run, at least a second later, and only
+    /// that call counts.
     pub fn after_faults(
         mut self,
         name: &'static str,
@@ -290,7 +295,13 @@ impl<S: Server> Cluster<S> {
         let scenario =
             self.registry(self.mutant.as_slice())?.parse("the test", &scenario.to_string())?;
         let cure = self.setup.guest.as_ref().map_or(CURE, |guest| &guest.cure);
-        let scenario = scenario.with_sets(sets)?;
+        let mut scenario = scenario.with_sets(sets)?;
+        if let Some(guest) = &self.setup.guest {
+            faults::check_observable(&scenario, guest)?;
+        }
+        if self.setup.needs_quiet() {
+            scenario = faults::with_quiet_end(scenario)?;
+        }
         let mut test = Test::of_code(&scenario, cure).seeds(self.seeds.clone());
         if let Some(guest) = &self.setup.guest {
             test = test.ending_with(&guest.findings.escape);

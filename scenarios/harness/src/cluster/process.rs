@@ -8,10 +8,10 @@ use std::fmt::{self, Debug};
 use std::sync::Arc;
 use std::time::Duration;
 
-use sim_engine::{Rng, RngPurpose};
+use sim_engine::{DiskError, Rng, RngPurpose};
 
 use super::calls::Call;
-use super::hosting::{Link, LinkEvent, Port};
+use super::hosting::{DiskFaults, Link, LinkEvent, Port};
 use super::server::{Action, Context, Request, Server, Situation};
 
 /// The most wake-ups in a row that ask for the next one at a time that has passed.
@@ -26,6 +26,8 @@ pub(super) trait AnyMessage: Any + Debug {
 /// A record of any server.
 pub(super) trait AnyRecord: Any + Debug {
     fn label(&self) -> String;
+    fn is_checked(&self) -> bool;
+    fn noticed_fault(&self) -> Option<DiskError>;
     fn torn(&self, random: u64) -> Option<Record>;
 }
 
@@ -46,11 +48,12 @@ impl Program {
     }
 }
 
-/// The clocks of a server in a step.
+/// The clocks and the disk of a server in a step.
 #[derive(Clone, Copy)]
-pub(super) struct Clocks {
+pub(super) struct MachineState {
     pub(super) monotonic: Duration,
     pub(super) wall: Duration,
+    pub(super) disk: DiskFaults,
 }
 
 /// The reason for a step. Each has its method of [`Server`].
@@ -68,7 +71,7 @@ pub(super) enum Input {
 
 /// A server with its context.
 pub(super) trait Process {
-    fn take(&mut self, clocks: Clocks, input: Input);
+    fn take(&mut self, machine: MachineState, input: Input);
     /// Moves the actions so far to the end of a list.
     fn release(&mut self, actions: &mut Vec<Action<Message, Record>>);
     /// The time of the wake-up that it has asked for.
@@ -97,10 +100,11 @@ impl<S: Server> Typed<S> {
 }
 
 impl<S: Server> Process for Typed<S> {
-    fn take(&mut self, clocks: Clocks, input: Input) {
+    fn take(&mut self, machine: MachineState, input: Input) {
         let cx = &mut self.context;
-        cx.now = clocks.monotonic;
-        cx.wall_clock = clocks.wall;
+        cx.now = machine.monotonic;
+        cx.wall_clock = machine.wall;
+        cx.disk_faults = machine.disk;
         let Some(server) = &mut self.server else {
             let Input::Boot { seed } = input else { unreachable!("a panic halts the node") };
             cx.rng = Rng::new(seed, RngPurpose::Choice, 0);
@@ -216,6 +220,14 @@ impl<S: Server> Debug for RecordOf<S> {
 impl<S: Server> AnyRecord for RecordOf<S> {
     fn label(&self) -> String {
         S::record_label(&self.0)
+    }
+
+    fn is_checked(&self) -> bool {
+        S::is_checked(&self.0)
+    }
+
+    fn noticed_fault(&self) -> Option<DiskError> {
+        S::noticed_fault(&self.0)
     }
 
     fn torn(&self, random: u64) -> Option<Record> {

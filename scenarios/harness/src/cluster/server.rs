@@ -12,7 +12,7 @@ use sim_engine::{Mutant, Operation, Reply, Rng, RngPurpose};
 use super::calls::Call;
 use super::client::addressee;
 use super::host::node_id;
-use super::hosting::{Link, LinkAction, LinkEvent, Port};
+use super::hosting::{DiskFaults, Link, LinkAction, LinkEvent, Port};
 use super::values::remove_positions;
 
 /// A server without I/O of its own. It reaches the network, its disk and the clients through the
@@ -70,6 +70,17 @@ pub trait Server: Sized + 'static {
     #[doc(hidden)]
     fn listens(&self, _port: Port) -> bool {
         false
+    }
+
+    /// See [`sim_engine::Durable::is_checked`].
+    #[doc(hidden)]
+    fn is_checked(_record: &Self::Record) -> bool {
+        false
+    }
+
+    #[doc(hidden)]
+    fn noticed_fault(_record: &Self::Record) -> Option<sim_engine::DiskError> {
+        None
     }
 
     /// Returns the term in which this server leads, if it does, for figures.
@@ -143,6 +154,7 @@ pub struct Context<S: Server> {
     pub(super) situation: Situation,
     pub(super) now: Duration,
     pub(super) wall_clock: Duration,
+    pub(super) disk_faults: DiskFaults,
     pub(super) wake: Option<Duration>,
     /// The records as this process reads them, synced or not.
     pub(super) records: Vec<Arc<S::Record>>,
@@ -202,6 +214,7 @@ impl<S: Server> Context<S> {
             situation,
             now: Duration::ZERO,
             wall_clock: Duration::ZERO,
+            disk_faults: DiskFaults { is_full: false, fails_syncs: false },
             wake: None,
             records,
             rng,

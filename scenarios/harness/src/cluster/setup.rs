@@ -69,6 +69,11 @@ impl Setup {
         }
     }
 
+    /// True if the clients must stop before a check after the faults can fail.
+    pub(super) fn needs_quiet(&self) -> bool {
+        self.clients > 0 && self.closures.iter().any(|closure| closure.when == When::AfterFaults)
+    }
+
     const fn checks_history(&self) -> bool {
         self.clients > 0 && (self.operations.is_empty() || self.model.is_some())
     }

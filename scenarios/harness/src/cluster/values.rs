@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use protocols_kit::{ClientTimers, Response};
-use sim_engine::{Caption, Detail, Durable, Never, NodeId, Payload, Rng, TimerSlot};
+use sim_engine::{Caption, Detail, DiskError, Durable, Never, NodeId, Payload, Rng, TimerSlot};
 
 use super::contents;
 use super::process::{Message, Record};
@@ -41,7 +41,7 @@ macro_rules! opaque {
 }
 pub(super) use opaque;
 
-opaque!(Wire, Append);
+opaque!(Wire, DiskChange);
 
 /// A message in the network.
 pub(super) enum Wire {
@@ -126,58 +126,57 @@ impl Payload for Wire {
     }
 }
 
-/// A write to the disk; `None` for a sync alone, and if a power failure has left nothing of it.
-/// A deletion has no record either, but the ascending positions of those that it removes.
+/// A write to the disk.
 #[derive(Clone)]
-pub(super) struct Append(pub(super) Option<Record>, pub(super) Vec<usize>);
-
-impl Append {
-    pub(super) const SYNC: Self = Self(None, Vec::new());
-
-    const fn is_deletion(&self) -> bool {
-        !self.1.is_empty()
-    }
+pub(super) enum DiskChange {
+    Append(Record),
+    /// The positions of the records are in ascending order.
+    Delete {
+        positions: Vec<usize>,
+    },
+    /// A sync alone, or a write of which a power failure has left nothing.
+    Sync,
 }
 
-impl Debug for Append {
+impl Debug for DiskChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.0 {
-            Some(record) => record.fmt(f),
-            None if self.is_deletion() => write!(f, "delete {:?}", self.1),
-            None => f.write_str("sync"),
+        match self {
+            Self::Append(record) => record.fmt(f),
+            Self::Delete { positions } => write!(f, "delete {positions:?}"),
+            Self::Sync => f.write_str("sync"),
         }
     }
 }
 
-impl fmt::Display for Append {
+impl fmt::Display for DiskChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.0.as_deref().filter(|_| !contents::are_whole()) {
-            Some(record) => f.write_str(&contents::shown(record.label())),
-            None => write!(f, "{self:?}"),
+        match self {
+            Self::Append(record) if !contents::are_whole() => {
+                f.write_str(&contents::shown(record.label()))
+            }
+            _ => write!(f, "{self:?}"),
         }
     }
 }
 
-/// The records on a disk, and the number of the writes and deletions that have led to them.
+/// The records on a disk.
 #[derive(Clone, Default)]
-pub(super) struct Disk(pub(super) Vec<Record>, usize);
-
-impl Disk {
-    pub(super) const fn changes(&self) -> usize {
-        self.1
-    }
+pub(super) struct Disk {
+    pub(super) records: Vec<Record>,
+    /// The number of the writes and deletions that have led to them.
+    pub(super) changes: usize,
 }
 
 impl Debug for Disk {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
+        self.records.fmt(f)
     }
 }
 
 impl PartialEq for Disk {
     fn eq(&self, other: &Self) -> bool {
         let address = |record: &Record| Arc::as_ptr(record).addr();
-        self.0.iter().map(address).eq(other.0.iter().map(address))
+        self.records.iter().map(address).eq(other.records.iter().map(address))
     }
 }
 
@@ -188,26 +187,34 @@ impl Hash for Disk {
 }
 
 impl Durable for Disk {
-    type Delta = Append;
+    type Delta = DiskChange;
     type Initial = Never;
 
-    fn apply(&mut self, append: &Append) {
-        if let Some(record) = &append.0 {
-            self.0.push(Arc::clone(record));
-            self.1 += 1;
-        } else if append.is_deletion() {
-            remove_positions(&mut self.0, &append.1);
-            self.1 += 1;
+    fn apply(&mut self, change: &DiskChange) {
+        match change {
+            DiskChange::Append(record) => self.records.push(Arc::clone(record)),
+            DiskChange::Delete { positions } => remove_positions(&mut self.records, positions),
+            DiskChange::Sync => return,
         }
+        self.changes += 1;
     }
 
-    fn bytes(_: &Append) -> u32 {
+    fn bytes(_: &DiskChange) -> u32 {
         BYTES
     }
 
-    fn tear(append: &Append, rng: &mut Rng) -> Option<Append> {
-        let rest = append.0.as_deref().and_then(|record| record.torn(rng.bits()));
-        Some(Append(rest, Vec::new()))
+    fn is_checked(change: &DiskChange) -> bool {
+        matches!(change, DiskChange::Append(record) if record.is_checked())
+    }
+
+    fn noticed_fault(change: &DiskChange) -> Option<DiskError> {
+        let DiskChange::Append(record) = change else { return None };
+        record.noticed_fault()
+    }
+
+    fn tear(change: &DiskChange, rng: &mut Rng) -> Option<DiskChange> {
+        let DiskChange::Append(record) = change else { return Some(DiskChange::Sync) };
+        Some(record.torn(rng.bits()).map_or(DiskChange::Sync, DiskChange::Append))
     }
 
     fn initial(never: &Never, _: &dyn Fn(&str) -> Option<NodeId>) -> Result<Self, String> {

@@ -108,7 +108,7 @@ impl<'a, S: Server> World<'a, S> {
     #[track_caller]
     pub fn disk(&self, id: u64) -> Vec<&S::Record> {
         self.check_id("disk", id);
-        let records = self.moment.nodes.disk(node_id(id)).0.iter();
+        let records = self.moment.nodes.disk(node_id(id)).records.iter();
         records.map(|record| &**typed_record::<S>(record)).collect()
     }
 

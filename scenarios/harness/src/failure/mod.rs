@@ -299,7 +299,8 @@ impl Failure {
             return Ok(Some(again));
         }
         let near = search::search(&self, &ready, outcome.events, workers)?;
-        Ok(near.again.or(near.limit.filter(|_| self.may_show_known_limit())))
+        let limit = if self.may_show_known_limit() { near.limit } else { None };
+        Ok(near.again.or(limit))
     }
 
     /// The name of the mutant in its run.

@@ -105,7 +105,9 @@ impl Draw {
         }
         // Operations may also pass each other, and steps.
         for operation in entries(run, "operations") {
-            if let Some(at) = nanos(&operation["at"]).filter(|_| self.one_in(2)) {
+            if let Some(at) = nanos(&operation["at"])
+                && self.one_in(2)
+            {
                 operation["at"] = json!(Duration::nanos(self.moved(at, self.scale)));
             }
         }

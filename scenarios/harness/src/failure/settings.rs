@@ -38,5 +38,7 @@ pub(super) fn without_each(run: &Value) -> Vec<Value> {
     // The settings of an external program state what it is and what it guarantees.
     let is_external = run["systems"][0]["protocol"] == crate::file::EXTERNAL;
     let removable = stated(run).filter(|((_, group), ..)| !(is_external && *group == "config"));
+    // Without its quiet end, a check can fail for another reason.
+    let removable = removable.filter(|(_, name, _)| *name != crate::file::QUIET_END);
     removable.filter_map(|((pointer, _), name, _)| without(pointer, name)).collect()
 }

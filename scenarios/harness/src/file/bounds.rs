@@ -6,6 +6,8 @@ use super::chart_figure::{CHARTS_MAX, RUNS_MAX, VALUES_MAX};
 use super::figure::SHOWN_MAX;
 use crate::document::BYTES_MAX;
 
+/// The longest name of a node, in characters.
+pub(crate) const NAME_MAX: usize = 24;
 /// The longest run, and the longest duration in it.
 pub(crate) const DURATION_MAX: Duration = Duration::secs(24 * 60 * 60);
 /// The largest number of events.
@@ -42,6 +44,8 @@ pub fn limits() -> Vec<(&'static str, String)> {
         ("events_max", format!("{EVENTS_MAX} events")),
         ("systems", format!("{SYSTEMS_MAX} systems")),
         ("nodes", format!("{NODES_MAX} nodes, clients included")),
+        ("name of a node", format!("{NAME_MAX} characters")),
+        ("key", format!("{} bytes", sim_engine::Key::BYTES_MAX)),
         ("rooms", format!("{ROOMS_MAX} rooms")),
         ("operations", format!("{OPERATIONS_MAX}, listed and drawn ones together")),
         ("chaos", format!("{FAULTS_MAX} random faults")),

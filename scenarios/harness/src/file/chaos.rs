@@ -22,7 +22,8 @@ pub struct ChaosFile {
     /// of the time from `from` to the end.
     #[serde(default)]
     pub until: Option<Duration>,
-    /// The kinds of faults. Each seed uses a random subset of them, with at least one.
+    /// The kinds of faults. Each seed uses a random subset of them, with at least one. The
+    /// entry `all-survived` stands for each kind that the protocols are meant to survive.
     #[serde(default = "usual")]
     #[schemars(schema_with = "super::schema::chaos_kinds")]
     pub kinds: Vec<String>,

@@ -23,8 +23,8 @@ pub mod words;
 #[doc(hidden)]
 pub use bounds::limits;
 pub(crate) use bounds::{
-    DURATION_MAX, EVENTS_MAX, FAULTS_MAX, NODES_MAX, OPERATIONS_MAX, REPEATS_MAX, ROOMS_MAX,
-    STEPS_MAX, SYSTEMS_MAX, VARIANTS_MAX,
+    DURATION_MAX, EVENTS_MAX, FAULTS_MAX, NAME_MAX, NODES_MAX, OPERATIONS_MAX, REPEATS_MAX,
+    ROOMS_MAX, STEPS_MAX, SYSTEMS_MAX, VARIANTS_MAX,
 };
 pub use chaos::{ChaosFile, ChaosTimes};
 pub(crate) use chaos::{KnobsFile, SpanFile};
@@ -60,3 +60,6 @@ pub use values::Holds;
 
 /// The protocol whose servers are external programs.
 pub const EXTERNAL: &str = "external";
+
+/// The setting of a test of Rust code that asks for a time without operations at the end of a run.
+pub(crate) const QUIET_END: &str = "quiet_end";

@@ -131,9 +131,9 @@ impl ScenarioFile {
             if !step.only.as_ref().is_none_or(|only| only.iter().any(|name| name == system)) {
                 continue;
             }
-            let trigger = step.at.or_else(|| previous.filter(|_| step.when.is_none()));
+            let trigger = if step.when.is_none() { step.at.or(previous) } else { step.at };
             let time = trigger.map(|trigger| trigger + step.after.unwrap_or(Duration::ZERO));
-            previous = time.filter(|_| step.repeat.is_none());
+            previous = if step.repeat.is_none() { time } else { None };
             let may_be_forestalled =
                 first_fault.is_some_and(|first| previous.is_none_or(|last| first <= last));
             own.push(OwnStep { index, step, may_be_forestalled });

@@ -78,8 +78,9 @@ pub(crate) fn format(_: &mut SchemaGenerator) -> Schema {
 
 /// Any kind of random fault.
 pub(crate) fn chaos_kinds(_: &mut SchemaGenerator) -> Schema {
-    let names = ChaosKind::ALL.map(ChaosKind::name);
-    json_schema!({ "type": "array", "items": { "enum": names.to_vec() } })
+    let mut names = ChaosKind::ALL.map(ChaosKind::name).to_vec();
+    names.push(crate::check::ALL_SURVIVED);
+    json_schema!({ "type": "array", "items": { "enum": names } })
 }
 
 /// A restart with `new_address`, and with `node` or `nodes`. Others have the schema of the fault.

@@ -106,7 +106,10 @@ impl Expectation {
     /// The accepted exemptions of the violations in a run.
     pub(crate) fn exemptions(&self, outcome: &Outcome) -> Vec<Exemption> {
         let exemption = |it: &InvariantResult| {
-            let reason = it.violation.as_ref()?.exemption.filter(|_| self.expect.exemptions)?;
+            if !self.expect.exemptions {
+                return None;
+            }
+            let reason = it.violation.as_ref()?.exemption?;
             Some(Exemption { invariant: it.name, reason })
         };
         outcome.invariants.iter().filter_map(exemption).collect()

@@ -100,7 +100,7 @@ impl Sweep<'_> {
                 .find(&whole, &self.command, next, end)
                 .filter(|known| !self.stops(&known.summary));
             // An external program may have changed since the block was saved.
-            let known = known.filter(|_| !prepared.is_external());
+            let known = if prepared.is_external() { None } else { known };
             let block = if let Some(known) = known {
                 progress(end - next);
                 reused += end - next;

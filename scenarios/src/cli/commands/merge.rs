@@ -261,7 +261,7 @@ impl Sum {
             summary.missing.extend((from > next).then_some(Whole { from: next, to: from }));
             next = to;
         }
-        if let Some(Whole { from, to }) = summary.missing.first().filter(|_| !allows_missing) {
+        if !allows_missing && let Some(Whole { from, to }) = summary.missing.first() {
             return Err(Problem::new(format!("seeds {from}..{to} of {label} are missing"))
                 .hint("`--allow-missing` reports them as undecided".to_owned()));
         }

@@ -114,7 +114,7 @@ impl Plan<'_> {
             let removed = remove_results(folder, &suffix);
             mishaps.keep(removed.and_then(|()| Records::create(folder, &suffix)))
         });
-        let folder = folder.filter(|_| records.is_some());
+        let folder = if records.is_some() { folder } else { None };
         let kept = folder.map(|folder| Kept::in_folder(folder.join("blocks"))).unwrap_or_default();
         let commit = records::commit();
         panics_are_results();

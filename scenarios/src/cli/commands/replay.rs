@@ -51,7 +51,7 @@ pub(crate) struct ReplayArguments {
     /// Figure layout: figure, readme, slide, steps
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = Preset::Figure)]
     preset: Preset,
-    /// Figure content: lesson for the proof, or full for the whole run
+    /// Figure content: lesson for the steps that led to the violation, or full for the whole run
     #[arg(long, value_enum, value_name = "LEVEL", hide_possible_values = true)]
     #[arg(default_value_t = Detail::Lesson)]
     detail: Detail,

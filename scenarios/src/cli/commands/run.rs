@@ -219,9 +219,11 @@ fn drawn(systems: &[Randomized]) -> String {
     let mut out = String::new();
     for system in systems.iter().filter(|system| !system.changes.is_empty()) {
         for (path, value) in &system.changes {
-            let change = match value.as_array().filter(|_| path == "steps") {
-                Some(steps) => format!("{} steps with commands or aimed faults", steps.len()),
-                None => format!("{path}={value}"),
+            let change = match value.as_array() {
+                Some(steps) if path == "steps" => {
+                    format!("{} steps with commands or aimed faults", steps.len())
+                }
+                _ => format!("{path}={value}"),
             };
             let _infallible = writeln!(out, "{}: {change}", system.prepared.system);
         }

@@ -65,7 +65,7 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
         mishaps.note(interrupt::NOTE);
     }
     let Small { failure, runs } = small.unwrap_or(Small { failure: found.clone(), runs: 0 });
-    let dropped_mutant = found.mutant().filter(|_| failure.mutant().is_none());
+    let dropped_mutant = if failure.mutant().is_none() { found.mutant() } else { None };
     let is_written = mishaps.keep(write(&failure, &file)).is_some();
     let out = match arguments.format {
         Format::Json => output::pretty(&Printed {

@@ -42,7 +42,9 @@ pub(super) fn write_report(
             let shown = guarded(|| show(folder, file, workers, deadline));
             let tell = |problem| writeln!(notes, "no figure in the report: {problem}");
             let (shown, rows) = shown.map_err(tell).ok()?;
-            if let Some(rows) = rows.filter(|_| !violated.expected) {
+            if let Some(rows) = rows
+                && !violated.expected
+            {
                 if all_rows.is_empty() {
                     let _infallible = writeln!(notes, "\n{}\n{rows}", shown.violation);
                 }

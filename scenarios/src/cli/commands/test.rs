@@ -79,7 +79,9 @@ pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
     if is_on_github() {
         notes += &account.annotation();
     }
-    if let Some(folder) = arguments.regressions.as_ref().filter(|_| replayed.is_empty()) {
+    if let Some(folder) = arguments.regressions.as_ref()
+        && replayed.is_empty()
+    {
         mishaps.note(&format!("note: `{}` has no failure file to replay\n", folder.display()));
     }
     let verdict = Verdict::of(&located).with_input(account);

@@ -11,7 +11,7 @@ use crate::cli::index::Indexed;
 use crate::lang::Translations;
 use crate::registry;
 
-/// `SearchIndex` of `reports/web/search.d.ts`, as JSON.
+/// `SearchIndex` of `reports/web/site.d.ts`, as JSON.
 pub(in crate::cli) fn index(scenarios: &[Indexed]) -> Result<String, Problem> {
     let english: Vec<Candidate<'_>> = {
         let _language = lang::english();

@@ -19,8 +19,30 @@ pub(in crate::cli) fn contents(pages: &[Page]) -> String {
     for Page { name, title, .. } in pages {
         let _infallible = writeln!(out, "- [{title}]({name}.md)");
     }
-    out
+    out + WRITTEN_PAGES
 }
+
+/// The end of the contents: the pages that are not generated.
+const WRITTEN_PAGES: &str = "
+These pages have the exact rules behind the guides:
+
+- [Sweeps and regressions](sweeps.md)
+- [Exemptions](exemptions.md)
+- [Rules for expectations](expectation-rules.md)
+- [Outages and shards](outages.md)
+- [Figure fields](figure-fields.md)
+- [Details of exports and the player](output.md)
+- [What an audit asks running servers](audit-servers.md)
+- [The input of an audit](audit-input.md)
+- [Programs under `node`](node.md)
+- [Rules for histories](history-rules.md)
+- [The models of real systems](real-systems.md)
+- [Recordings](recordings.md)
+- [Search and glossary](glossary.md)
+- [Translations](translations.md)
+- [Former names](former-names.md)
+- [Upgrading scenarios of real systems](protocol-upgrades.md)
+";
 
 pub(in crate::cli) fn text(page: &Page) -> String {
     let mut out = format!("# {}\n\n{}\n", page.title, page.intro);

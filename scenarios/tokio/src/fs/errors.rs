@@ -4,7 +4,7 @@ use std::io;
 
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 pub(super) fn numbered(error: io::Error) -> io::Error {
-    const NUMBERS: [i32; 9] = [
+    const NUMBERS: [i32; 10] = [
         libc::ENOENT,
         libc::EEXIST,
         libc::ENOTDIR,
@@ -13,6 +13,7 @@ pub(super) fn numbered(error: io::Error) -> io::Error {
         libc::EPERM,
         libc::EBUSY,
         libc::EINVAL,
+        libc::ENOSPC,
         libc::ENAMETOOLONG,
     ];
     // An error with a text of its own comes from `std`, and not from the system.
@@ -26,4 +27,10 @@ pub(super) fn numbered(error: io::Error) -> io::Error {
 #[cfg(not(all(target_os = "linux", target_env = "gnu")))]
 pub(super) const fn numbered(error: io::Error) -> io::Error {
     error
+}
+
+/// `EIO`, for which `std` has no kind.
+pub(super) fn device_error() -> io::Error {
+    const EIO: i32 = 5;
+    if cfg!(unix) { io::Error::from_raw_os_error(EIO) } else { io::Error::other("the disk fails") }
 }

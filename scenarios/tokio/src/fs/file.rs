@@ -38,8 +38,7 @@ struct LastWrite {
 
 impl File {
     pub(super) fn new(node: Node, inode: Inode, path: PathBuf, options: OpenOptions) -> Self {
-        let handle = Handle { node, inode, path, options, position: Lock::default() };
-        Self::of(Arc::new(handle))
+        Self::of(Arc::new(Handle::open(node, inode, path, options)))
     }
 
     fn of(handle: Arc<Handle>) -> Self {
@@ -69,7 +68,10 @@ impl File {
     /// Waits until the content of this file, or the names in this directory, are durable.
     pub async fn sync_all(&self) -> io::Result<()> {
         poll_fn(|cx| self.poll_idle(cx)).await;
-        self.handle.begin_sync();
+        if let Err(error) = self.handle.begin_sync() {
+            pause(&self.handle.node.0).await;
+            return Err(error);
+        }
         disk::sync(&self.handle.node.0).await;
         Ok(())
     }

@@ -1,5 +1,6 @@
 //! The operations on paths, with the errors of Linux. Each change becomes a record of the disk.
 
+use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::sync::{Arc, MutexGuard};
@@ -17,6 +18,7 @@ const NAMED_MAX: usize = 2;
 pub(crate) struct Files {
     tree: Tree,
     last_inode: u64,
+    failed_syncs: BTreeMap<Inode, u32>,
 }
 
 impl Files {
@@ -30,14 +32,17 @@ impl Files {
         let mut recovery = Recovery::default();
         disk.iter().filter_map(Record::of_file).for_each(|record| recovery.replay(record));
         let states = recovery.states();
-        if let Some(survivors) = power_failure.filter(|_| !recovery.unsynced.is_empty()) {
+        if let Some(survivors) = power_failure
+            && !recovery.is_all_durable()
+        {
             effects.extend(loss(&recovery.lose_power(survivors)).map(Effect::Note));
             effects
                 .push(written("check the file system".to_owned(), Kind::PowerFailure(survivors)));
             // What this process finds must survive the next power failure.
             effects.push(Effect::HoldUntilDurable);
         }
-        (Self { tree: recovery.visible, last_inode: recovery.last_inode }, states)
+        let Recovery { visible: tree, last_inode, .. } = recovery;
+        (Self { tree, last_inode, failed_syncs: BTreeMap::new() }, states)
     }
 }
 
@@ -72,6 +77,11 @@ impl<'m> Session<'m> {
 
     pub(super) fn tree(&self) -> &Tree {
         &self.files.tree
+    }
+
+    /// How many syncs of a file have failed in this process.
+    pub(super) fn failed_syncs(&mut self, inode: Inode) -> &mut u32 {
+        self.files.failed_syncs.entry(inode).or_default()
     }
 
     pub(super) fn change(&mut self, words: String, change: Change) {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use tokio::io::ReadBuf;
 
-use super::errors::numbered;
+use super::errors::{device_error, numbered};
 use super::files::{Session, written};
 use super::listing::Metadata;
 use super::options::OpenOptions;
@@ -27,9 +27,16 @@ pub(super) struct Handle {
     pub(super) path: PathBuf,
     pub(super) options: OpenOptions,
     pub(super) position: Lock<u64>,
+    /// The failed syncs of the file that were before its opening, or that it has reported.
+    known_failures: Lock<u32>,
 }
 
 impl Handle {
+    pub(super) fn open(node: Node, inode: Inode, path: PathBuf, options: OpenOptions) -> Self {
+        let known_failures = Lock::new(*Session::of(&node.0).failed_syncs(inode));
+        Self { node, inode, path, options, position: Lock::default(), known_failures }
+    }
+
     fn session(&self) -> Session<'_> {
         Session::of(&self.node.0)
     }
@@ -38,11 +45,23 @@ impl Handle {
         Metadata::of(self.session().tree(), self.inode)
     }
 
-    /// The file is durable when the disk has synced this record.
-    pub(super) fn begin_sync(&self) {
+    /// The file is durable when the disk has synced this record. As on Linux, a failure is reported
+    /// once to each handle that was open at its time.
+    pub(super) fn begin_sync(&self) -> io::Result<()> {
+        let machine = &self.node.0;
         let slash = if self.inode.is_directory { "/" } else { "" };
         let words = format!("fsync({}{slash})", self.path.display());
-        self.node.0.cause(written(words, Kind::Sync(self.inode)));
+        let mut session = self.session();
+        let failures = session.failed_syncs(self.inode);
+        if machine.disk_faults.lock().fails_syncs {
+            *failures += 1;
+            machine.cause(written(format!("{words} fails"), Kind::FailedSync(self.inode)));
+        }
+        if std::mem::replace(&mut *self.known_failures.lock(), *failures) < *failures {
+            return Err(device_error());
+        }
+        machine.cause(written(words, Kind::Sync(self.inode)));
+        Ok(())
     }
 
     pub(super) fn resize(&self, length: u64) -> io::Result<()> {
@@ -93,6 +112,12 @@ impl Handle {
         let start = if self.options.append { length } else { *position };
         let end = start.saturating_add(wide(bytes.len()));
         let offset = bounded(end)? - bytes.len();
+        let needs_space = end > wide(self.session().tree().allocated(self.inode));
+        if needs_space && self.node.0.disk_faults.lock().is_full {
+            let words = format!("write {} fails: no space", self.path.display());
+            self.node.0.cause(written(words, Kind::Refusal));
+            return Err(numbered(ErrorKind::StorageFull.into()));
+        }
         let overwrites = start < length;
         let change = Change::Write { file: self.inode, offset, bytes: bytes.to_vec(), overwrites };
         self.session().change(format!("write {}", self.path.display()), change);

@@ -2,6 +2,8 @@
 
 use std::fmt::{self, Debug};
 
+use partitura::sim_engine::DiskError;
+
 use super::recovery::Survivors;
 use super::tree::{Change, Inode, SECTOR};
 use crate::packet::excerpt;
@@ -17,6 +19,10 @@ pub(crate) struct FileRecord {
 pub(super) enum Kind {
     Change(Change),
     Sync(Inode),
+    /// As on Linux, the unsynced writes of the file stay readable, but no later sync saves them.
+    FailedSync(Inode),
+    /// A write for which the disk had no space.
+    Refusal,
     /// Each later boot chooses the same survivors.
     PowerFailure(Survivors),
 }
@@ -30,6 +36,15 @@ impl FileRecord {
         match self.change() {
             Some(Change::Write { bytes, .. }) => format!("{}: {}", self.words, excerpt(bytes)),
             _ => self.words.clone(),
+        }
+    }
+
+    /// The fault that has made the operation fail.
+    pub(crate) const fn noticed_fault(&self) -> Option<DiskError> {
+        match self.kind {
+            Kind::FailedSync(_) => Some(DiskError::FailedSync),
+            Kind::Refusal => Some(DiskError::Full),
+            Kind::Change(_) | Kind::Sync(_) | Kind::PowerFailure(_) => None,
         }
     }
 

@@ -28,7 +28,9 @@ pub(super) struct Recovery<'d> {
     pub(super) visible: Tree,
     durable: Tree,
     /// The changes that only `visible` has, oldest first.
-    pub(super) unsynced: Vec<(&'d FileRecord, &'d Change)>,
+    unsynced: Vec<(&'d FileRecord, &'d Change)>,
+    /// The writes that only `visible` has, and that no sync saves, because one has failed.
+    abandoned: Vec<(&'d FileRecord, &'d Change)>,
     pub(super) last_inode: u64,
 }
 
@@ -43,8 +45,21 @@ impl<'d> Recovery<'d> {
                 self.unsynced.push((record, change));
             }
             Kind::Sync(inode) => self.persist(|_, change| change.owners().contains(inode)),
+            Kind::FailedSync(inode) => {
+                let failed = self.unsynced.extract_if(
+                    ..,
+                    |(_, change)| matches!(change, Change::Write { file, .. } if file == inode),
+                );
+                self.abandoned.extend(failed);
+            }
+            Kind::Refusal => {}
             Kind::PowerFailure(survivors) => drop(self.lose_power(*survivors)),
         }
+    }
+
+    /// True if a power failure would change nothing.
+    pub(super) const fn is_all_durable(&self) -> bool {
+        self.unsynced.is_empty() && self.abandoned.is_empty()
     }
 
     /// Makes some changes durable, and the earlier ones of the same inodes.
@@ -98,8 +113,14 @@ impl<'d> Recovery<'d> {
             Survivors::Drawn { seed } => self.keep_drawn(seed),
             Survivors::Numbered(number) => self.keep_numbered(number),
         };
+        let mut abandoned = std::mem::take(&mut self.abandoned);
+        // The program may have written it again.
+        abandoned.retain(|(_, change)| {
+            let [file, _] = change.owners();
+            self.visible.content(file) != self.durable.content(file)
+        });
         self.visible = self.durable.clone();
-        lost.into_iter().map(|(record, _)| record).collect()
+        abandoned.into_iter().chain(lost).map(|(record, _)| record).collect()
     }
 
     /// The number has a digit for each inode, and the digit 0 keeps nothing.

@@ -50,6 +50,8 @@ impl Change {
 #[derive(Clone, Default)]
 pub(super) struct Tree {
     files: BTreeMap<Inode, Vec<u8>>,
+    /// The end of the written bytes of each file. What a resize adds is a hole, and has no space.
+    allocated: BTreeMap<Inode, usize>,
     directories: BTreeMap<Inode, BTreeMap<OsString, Inode>>,
 }
 
@@ -67,9 +69,11 @@ impl Tree {
                 let end = offset + bytes.len();
                 content.resize(content.len().max(end), 0);
                 content[*offset..end].copy_from_slice(bytes);
+                self.allocated.insert(*file, self.allocated(*file).max(end));
             }
             Change::Resize { file, length } => {
                 self.files.entry(*file).or_default().resize(*length, 0);
+                self.allocated.insert(*file, self.allocated(*file).min(*length));
             }
         }
     }
@@ -86,7 +90,12 @@ impl Tree {
         self.files.get(&file).map_or(&[], Vec::as_slice)
     }
 
+    pub(super) fn allocated(&self, file: Inode) -> usize {
+        self.allocated.get(&file).copied().unwrap_or(0)
+    }
+
     pub(super) fn set_content(&mut self, file: Inode, content: Vec<u8>) {
+        self.allocated.insert(file, content.len());
         self.files.insert(file, content);
     }
 

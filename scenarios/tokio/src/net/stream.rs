@@ -166,6 +166,17 @@ impl AsRef<Self> for TcpStream {
     }
 }
 
+/// A descriptor that is no socket. Libraries such as `tonic` ask for one to set options; that fails.
+#[cfg(unix)]
+impl std::os::fd::AsFd for TcpStream {
+    fn as_fd(&self) -> std::os::fd::BorrowedFd<'_> {
+        static NULL: std::sync::LazyLock<std::fs::File> = std::sync::LazyLock::new(|| {
+            std::fs::File::open("/dev/null").expect("each Unix has `/dev/null`")
+        });
+        NULL.as_fd()
+    }
+}
+
 /// Implements the traits of I/O for types that refer to a stream.
 macro_rules! stream_io {
     (readers: $($reader:ty),*; writers: $($writer:ty),*) => {

@@ -128,6 +128,6 @@ fn explore_finds_a_rename_without_a_sync_of_the_file_and_nothing_else() {
         partitura_tokio::cluster(1, main).clients(0).set("duration=300ms").out(crate::folder())
     };
     test("file").explore(1).unwrap();
-    let text = failure(test("").explore(1));
-    assert!(text.contains("`no-panic` is violated") && text.contains("new!"), "{text}");
+    let error = failure(test("").explore(1));
+    assert!(error.contains("`no-panic` is violated") && error.contains("new!"), "{error}");
 }

@@ -138,3 +138,48 @@ fn a_failure_file_is_a_regression_test() -> Result<(), TestError> {
     let file = file_of(test().mutant("no-sync").run());
     test().regressions(file.parent().unwrap())
 }
+
+/// Learns the highest number that a client has caused, if it `gossips`.
+async fn gossiper(node: Node, gossips: bool) {
+    const HIGHEST: Method<u64, ()> = Method::new("highest");
+    let mut highest = 0;
+    let mut ticks = tokio::time::interval(std::time::Duration::from_millis(200));
+    loop {
+        node.expose("highest", highest);
+        tokio::select! {
+            biased;
+            _ = ticks.tick(), if gossips => {
+                (1..=3).for_each(|peer| node.send(peer, HIGHEST, highest));
+            }
+            (number, _) = node.accept(HIGHEST) => highest = highest.max(number),
+            request = node.request() => {
+                highest += 1;
+                node.reply(request, Reply::Done);
+            }
+        }
+    }
+}
+
+fn converging(gossips: bool) -> Cluster<Process> {
+    let test =
+        partitura_tokio::cluster(3, move |node| gossiper(node, gossips)).operation("raise", |_| "");
+    let test = test.after_faults("servers-agree", |world| {
+        let highest = |id| world.server(id).and_then(|server| server.exposed::<u64>("highest"));
+        assert!(highest(1) == highest(2) && highest(2) == highest(3), "the numbers differ");
+    });
+    test.set(r#"chaos.kinds=["partition"]"#).seeds(0..5).out(folder())
+}
+
+#[test]
+fn a_check_after_the_faults_waits_for_the_clients_to_stop() {
+    converging(true).run().unwrap();
+    let _absent = std::fs::remove_dir_all(folder());
+    let error = failure(converging(false).run());
+    assert!(error.contains("`servers-agree` is violated"), "{error}");
+    // The minimized failure has the true cause, so the correct servers pass it.
+    converging(true).regressions(folder()).unwrap();
+    for seed in 0..4 {
+        let error = failure(converging(false).randomize().seeds(seed..seed + 1).run());
+        assert!(error.contains("`servers-agree`"), "{error}");
+    }
+}

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
 mod chance;
+mod disk_errors;
 mod escapes;
 mod files;
 mod harness;

@@ -108,6 +108,12 @@ impl<N: Node> Disk<N> {
         !self.unsynced.is_empty()
     }
 
+    /// Returns `true` if the node itself has applied the faults to each write that is not durable.
+    pub(crate) fn has_only_checked_writes(&self) -> bool {
+        self.has_unsynced_writes()
+            && self.unsynced.iter().all(|write| N::Durable::is_checked(&write.delta))
+    }
+
     /// Returns `true` if observable effects can be released at once.
     #[inline]
     pub(crate) fn is_clear(&self) -> bool {

@@ -8,7 +8,7 @@ use crate::engine::queue::Kind;
 use crate::engine::step::code;
 use crate::id::{EventId, NodeId};
 use crate::protocol::invariants::Moment;
-use crate::protocol::node::{Event, Node};
+use crate::protocol::node::{DiskError, Event, Node};
 use crate::rng::{Rng, RngPurpose};
 use crate::scenario::faults::{CrashOf, DiskCondition, DiskFault};
 use crate::time::{Duration, Instant};
@@ -147,6 +147,7 @@ impl<N: Node> Simulation<N> {
         };
         let host = &mut self.hosts[id.index()];
         host.condition.get_or_insert_with(new).open.push(open);
+        self.publish_conditions(id);
         let view = node_view(id, condition);
         self.record(event, id, Some(cause), |_| EventKind::FaultBegan(view));
     }
@@ -170,6 +171,7 @@ impl<N: Node> Simulation<N> {
         if !ended.is_empty() {
             condition.last_ended = Some(self.now);
         }
+        self.publish_conditions(id);
         let mut n = 0;
         for ActiveCondition { condition, began, .. } in ended {
             self.meter.note_change(self.now);
@@ -179,6 +181,41 @@ impl<N: Node> Simulation<N> {
             self.record(event, id, Some(cause), |_| EventKind::FaultEnded { began, fault });
         }
         n
+    }
+
+    /// Shows nodes the faults that they can act on themselves.
+    fn publish_conditions(&mut self, id: NodeId) {
+        self.node_list.full_disks.remove(&id);
+        self.node_list.failing_syncs.remove(&id);
+        if self.has_condition(id, DiskCondition::Full) {
+            self.node_list.full_disks.insert(id);
+        }
+        if self.has_condition(id, DiskCondition::FailSync { count: 0 }) {
+            self.node_list.failing_syncs.insert(id);
+        }
+    }
+
+    /// Counts a call that a node has failed by itself as an effect of the fault.
+    pub(super) fn count_noticed_fault(&mut self, id: NodeId, fault: DiskError, cause: EventId) {
+        if fault == DiskError::Full {
+            self.plan.injected_faults.record_effect("full-disk");
+        } else {
+            self.take_sync_failure(id, cause);
+        }
+        self.note_disk_error(id);
+    }
+
+    /// Returns `true` if a sync fails now, and ends the fault after the last one.
+    fn take_sync_failure(&mut self, id: NodeId, cause: EventId) -> bool {
+        let Some(condition) = &mut self.hosts[id.index()].condition else { return false };
+        let (fails, is_last) = condition.take_failure();
+        if fails {
+            self.plan.injected_faults.record_effect("fail-sync");
+        }
+        if is_last {
+            self.end_disk_condition_kind(id, DiskCondition::FailSync { count: 0 }, cause);
+        }
+        fails
     }
 
     /// True if a fault of this disk is active.
@@ -219,20 +256,14 @@ impl<N: Node> Simulation<N> {
 
     /// The result of the sync that ends now.
     pub(super) fn sync_result(&mut self, id: NodeId, cause: EventId) -> SyncResult {
-        let host = &mut self.hosts[id.index()];
-        let Some(condition) = &mut host.condition else { return SyncResult::Durable };
-        if !host.disk.is_syncing() {
+        let host = &self.hosts[id.index()];
+        if host.condition.is_none() || !host.disk.is_syncing() {
             return SyncResult::Durable;
         }
-        let (fails, is_last) = condition.take_failure();
-        if fails {
-            self.plan.injected_faults.record_effect("fail-sync");
-            if is_last {
-                self.end_disk_condition_kind(id, DiskCondition::FailSync { count: 0 }, cause);
-            }
+        if !host.disk.has_only_checked_writes() && self.take_sync_failure(id, cause) {
             return SyncResult::Failed;
         }
-        if condition.has(DiskCondition::Lie) {
+        if self.has_condition(id, DiskCondition::Lie) {
             self.plan.injected_faults.record_effect("lying-disk");
             return SyncResult::FsyncIgnored;
         }

@@ -36,7 +36,11 @@ impl<N: Node> Simulation<N> {
         }
         let is_refusing = self.hosts[id.index()].disk.is_refusing();
         let is_required = force == Force::Sync && !N::Durable::may_fail(&delta);
-        if (is_refusing || self.is_faulty(id)) && self.refuse_write(id, is_required) {
+        if !is_refusing && N::Durable::is_checked(&delta) {
+            if let Some(fault) = N::Durable::noticed_fault(&delta) {
+                self.count_noticed_fault(id, fault, event);
+            }
+        } else if (is_refusing || self.is_faulty(id)) && self.refuse_write(id, is_required) {
             return;
         }
         let host = &mut self.hosts[id.index()];

@@ -130,7 +130,7 @@ impl<N: Node> Simulation<N> {
         }
         let no_node_is_bound = self.bind(&step.bind);
         let is_complete = self.name_nodes_of_command(&mut step.action);
-        let say = step.say.clone().filter(|_| is_first);
+        let say = if is_first { step.say.clone() } else { None };
         let limit = self.limit_of_step(step_index);
         self.record(event, None, None, |simulation| EventKind::Step {
             step: step_index,

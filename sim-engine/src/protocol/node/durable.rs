@@ -8,6 +8,16 @@ use super::{Data, InitialWrite};
 use crate::id::NodeId;
 use crate::rng::Rng;
 
+/// A fault of a disk that makes a call fail.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum DiskError {
+    /// `full-disk`.
+    Full,
+    /// `fail-sync`.
+    FailedSync,
+}
+
 /// The state that survives a crash, and the changes to it.
 ///
 /// A node keeps a copy in memory. [`Effects::persist`] applies a change to that copy and writes the
@@ -30,6 +40,18 @@ pub trait Durable: Data + Default {
     /// released if it fails.
     fn may_fail(_delta: &Self::Delta) -> bool {
         false
+    }
+
+    /// Returns `true` for a write of a node that models a file system, and fails its own calls by
+    /// `is_disk_full` and `is_sync_failing` of the [list of nodes](crate::NodeList). The disk
+    /// neither refuses such a write nor fails a sync for it.
+    fn is_checked(_delta: &Self::Delta) -> bool {
+        false
+    }
+
+    /// Returns the fault, if this checked write only records that it has made a call fail.
+    fn noticed_fault(_delta: &Self::Delta) -> Option<DiskError> {
+        None
     }
 
     /// Returns `true` if the node withholds a reply until this write is synced in the background.

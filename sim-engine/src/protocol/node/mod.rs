@@ -27,7 +27,7 @@ pub use context::StepContext;
 pub use crash_scope::CrashOf;
 pub use custom::CustomOperation;
 pub(crate) use declared::{Declared, Subject};
-pub use durable::Durable;
+pub use durable::{DiskError, Durable};
 pub(crate) use effects::Observable;
 pub use effects::{Effect, Effects, Force, Released};
 pub use evidence::Evidence;

@@ -70,6 +70,10 @@ pub struct NodeList<R> {
     pub(crate) wipes: BTreeMap<NodeId, u32>,
     /// The nodes whose disks have refused a write or failed a sync.
     pub(crate) disk_errors: BTreeSet<NodeId>,
+    /// The nodes whose disks are full.
+    pub(crate) full_disks: BTreeSet<NodeId>,
+    /// The nodes whose next syncs fail.
+    pub(crate) failing_syncs: BTreeSet<NodeId>,
     /// The nodes that have lost writes which their disks had reported as synced.
     pub(crate) lying_disks: BTreeSet<NodeId>,
     /// The nodes that are down, and whose kernels have no writes either.
@@ -158,6 +162,8 @@ impl<R> NodeList<R> {
             addresses: BTreeMap::new(),
             wipes: BTreeMap::new(),
             disk_errors: BTreeSet::new(),
+            full_disks: BTreeSet::new(),
+            failing_syncs: BTreeSet::new(),
             lying_disks: BTreeSet::new(),
             powered_off: BTreeSet::new(),
             late: BTreeSet::new(),
@@ -180,6 +186,20 @@ impl<R> NodeList<R> {
     /// invariants: the node can crash before it is notified.
     pub fn had_disk_error(&self, id: NodeId) -> bool {
         self.disk_errors.contains(&id)
+    }
+
+    /// Returns `true` if the disk of a node is full; see [`Durable::is_checked`].
+    ///
+    /// [`Durable::is_checked`]: crate::Durable::is_checked
+    pub fn is_disk_full(&self, id: NodeId) -> bool {
+        self.full_disks.contains(&id)
+    }
+
+    /// Returns `true` if the next sync of a node fails; see [`Durable::is_checked`].
+    ///
+    /// [`Durable::is_checked`]: crate::Durable::is_checked
+    pub fn is_sync_failing(&self, id: NodeId) -> bool {
+        self.failing_syncs.contains(&id)
     }
 
     /// Returns `true` if a node has lost synced writes, by a wipe or because its disk ignored a

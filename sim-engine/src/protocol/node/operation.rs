@@ -29,6 +29,9 @@ pub struct Key {
 }
 
 impl Key {
+    /// The greatest length of a key.
+    pub const BYTES_MAX: usize = KEY_BYTES;
+
     /// Returns the key as text.
     pub fn as_str(&self) -> &str {
         // Only `FromStr` creates keys, so the bytes are valid UTF-8.

@@ -2,8 +2,8 @@
 //! network, the random draw, the words.
 //!
 //! `S` is the type of the targets: text in a file, a [`Selector`](crate::Selector) in a scenario, a
-//! [`NodeId`](crate::NodeId) when the fault is injected. A new fault is a file and a line in the
-//! tables below.
+//! [`NodeId`](crate::NodeId) when the fault is injected. `ARCHITECTURE.md` lists the places that a
+//! new fault needs, which begin with the tables below.
 
 mod bandwidth;
 mod burst_loss;

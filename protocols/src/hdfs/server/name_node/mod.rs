@@ -221,7 +221,10 @@ impl NameNode {
 
     /// Updates that have arrived during a call share the next one.
     fn write_next(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        let Some(writer) = self.writer.as_ref().filter(|_| self.quorum.is_idle()) else { return };
+        let Some(writer) = self.writer.as_ref() else { return };
+        if !self.quorum.is_idle() {
+            return;
+        }
         // Updates that have waited for one roll do not wait for the next.
         let has_overdue_updates = self.applied == writer.segment && !writer.updates.is_empty();
         let call = if writer.is_roll_requested && !has_overdue_updates {

@@ -212,7 +212,8 @@ impl Invariant<RedisNode> for KeysAtOwner {
             slot(&mut self.nodes, delivery.to).note_command(command);
         }
         if let Message::Command { command, .. } = delivery.message
-            && let Some(key) = command.key().filter(|_| command.is_write())
+            && let Some(key) = command.key()
+            && command.is_write()
             && let Some(node) = member(delivery.memory(delivery.to))
             && let Some(&Migration::Migrating(target)) = node.conf().open.get(&slot_of(key))
             && node.server.keyspace().get(key).is_none()

@@ -176,7 +176,7 @@ impl Condition for MembersRejoin {
         let silence = times.silence_in_election();
         let is_recent = recovery.at.since(self.election_at?) < silence + times.gossip();
         let has_loss = servers(recovery.node_list()).any(|id| !recovery.is_up(id));
-        too_slow("saving a vote", silence, times.timeout).filter(|_| is_recent && has_loss)
+        if is_recent && has_loss { too_slow("saving a vote", silence, times.timeout) } else { None }
     }
 
     fn check(

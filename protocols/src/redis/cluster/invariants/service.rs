@@ -98,7 +98,7 @@ fn obstacle(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
         let RedisRole::Client(client) = role else { return None };
         let give_up = client.give_up.unwrap_or(recovery.config().client_give_up);
         let retry = client.retry.unwrap_or(recovery.config().client_retry);
-        let contact = lost.filter(|_| client.keeps_contact);
+        let contact = if client.keeps_contact { lost } else { None };
         // A client that repeats its request dials again.
         too_slow("a connection", round_trip, retry)
             .or_else(|| too_slow("an operation", operation, give_up))

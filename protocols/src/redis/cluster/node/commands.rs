@@ -138,7 +138,8 @@ impl<'a> Gate<'a> {
             }
             // Without `ASKING` the client has not tried the source, which may still have the key.
             Some(Migration::Importing) if prefix == Prefix::Asking => {
-                refuse(TRY_AGAIN).filter(|_| keys().any(|key| key != first) && !keys().all(exists))
+                let is_incomplete = keys().any(|key| key != first) && !keys().all(exists);
+                if is_incomplete { refuse(TRY_AGAIN) } else { None }
             }
             _ if owner == self.id || may_read && self.conf.master(self.id) == Some(owner) => None,
             _ => redirect(false, owner),

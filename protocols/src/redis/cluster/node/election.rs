@@ -51,7 +51,9 @@ impl Member {
             return;
         };
         // An administrator can promote a replica with old data (`clusterHandleSlaveFailover`).
-        if let Some(fact) = self.obstacle(cx).filter(|_| !self.is_forced()) {
+        if let Some(fact) = self.obstacle(cx)
+            && !self.is_forced()
+        {
             self.election.is_open = false;
             if !std::mem::replace(&mut self.election.is_refused, true) {
                 let is_disabled = fact == ClusterFact::NoFailover;

@@ -184,7 +184,8 @@ impl AcknowledgedWrites {
         let has_log = files.duties.as_ref().is_some_and(|it| matches!(it.policy, Policy::Log(_)));
         if has_request && has_log && look.has(Reads::WRITES) {
             let file = look.durable(look.node).append_only.as_ref();
-            let synced = file.filter(|_| !look.synced.is_empty()).map(|it| it.keyspace.digest());
+            let synced =
+                if look.synced.is_empty() { None } else { file.map(|it| it.keyspace.digest()) };
             files.unseen = history.map(|history| Unseen { history, is_kept: true, synced });
         }
     }

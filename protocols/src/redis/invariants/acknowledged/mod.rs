@@ -177,7 +177,10 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
         }
         // A write that has moved may have been lost elsewhere, and later.
         let gone = |write: &&Write| {
-            let event = write.given_up_in.filter(|_| write.moves.is_empty())?;
+            if !write.moves.is_empty() {
+                return None;
+            }
+            let event = write.given_up_in?;
             Some(event.max((write.event, write.at)))
         };
         let events: Option<Vec<_>> = lost.iter().map(gone).collect();
@@ -216,8 +219,9 @@ impl AcknowledgedWrites {
         for released in look.released {
             match &released.effect {
                 Effect::Finish { ending, .. } => {
-                    let write = operation.write.take().filter(|_| matches!(ending, Ending::Ok(_)));
-                    if let Some(index) = write {
+                    if let Some(index) = operation.write.take()
+                        && matches!(ending, Ending::Ok(_))
+                    {
                         self.writes[index].is_acknowledged = true;
                         self.acknowledged += 1;
                     }
@@ -250,7 +254,7 @@ impl AcknowledgedWrites {
         let successor = &mut slot(&mut self.sessions, look.node).successor;
         let awaited = server.master().filter(|link| !link.is_up()).map(MasterLink::node);
         let is_known = awaited == elected.or(*successor);
-        *successor = awaited.filter(|_| is_known || server.is_in_coordinated_failover());
+        *successor = if is_known || server.is_in_coordinated_failover() { awaited } else { None };
         self.on_administrator(look, server);
         for released in look.released {
             let version = |holder: &mut Holder| holder.version_after(released.cause);
@@ -369,7 +373,7 @@ impl AcknowledgedWrites {
         sessions.requests.get(&client).filter(|request| request.number == number)?;
         let request = sessions.requests.remove(&client)?;
         // The server can give the write up while the reply waits for the disk.
-        let loss = sessions.loss.filter(|_| released.cause != look.event);
+        let loss = if released.cause == look.event { None } else { sessions.loss };
         let entry = request.command.effects(reply).pop()?;
         let version = version(slot(&mut self.holders, look.node))?;
         let index = self.add(look, version, entry);

@@ -102,7 +102,7 @@ impl Invariant<RedisNode> for FailoversEnd {
         let config = own_config(look).sentinel;
         // Not even the timeout ends a failover whose new master is down
         // (`sentinelFailoverDetectEnd`).
-        let promoted = failover.promoted.filter(|_| failover.phase == Phase::ReconfSlaves);
+        let promoted = if failover.phase == Phase::ReconfSlaves { failover.promoted } else { None };
         let last_reply = promoted.map(|node| self.pongs.last(look.node, node));
         let is_silent = last_reply.is_some_and(|at| look.at.since(at) > config.down_after);
         let attempt = slot(&mut self.attempts, look.node);

@@ -136,7 +136,10 @@ impl FactInvariant<RedisNode> for FailoverInterval {
             Fact::Sentinel(SentinelEvent::TryFailover { is_forced, now, .. }) => {
                 let pause = own_config(look).sentinel.failover_timeout.times(2);
                 let last = self.last.insert(look.node, (*now, event));
-                let Some((at, earlier)) = last.filter(|_| !is_forced) else { return Ok(false) };
+                if *is_forced {
+                    return Ok(false);
+                }
+                let Some((at, earlier)) = last else { return Ok(false) };
                 if now.since(at) >= pause {
                     return Ok(true);
                 }

@@ -158,5 +158,5 @@ fn stepped<'a>(look: &Look<'a, RedisNode>) -> Option<&'a Sentinel> {
 
 /// Returns the Sentinel in the state in which it emitted a fact.
 fn emitter<'a>(look: &Look<'a, RedisNode>, fact: EventId) -> Option<&'a Sentinel> {
-    stepped(look).filter(|_| !invariants::has_waited(look, fact))
+    if invariants::has_waited(look, fact) { None } else { stepped(look) }
 }

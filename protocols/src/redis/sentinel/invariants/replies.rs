@@ -74,7 +74,7 @@ impl Replies {
                 let known = sentinel(delivery.memory(delivery.to))
                     .and_then(|sentinel| sentinel.instances().find(|it| it.node == delivery.from));
                 let is_continued = known.is_some_and(|known| known.info.run_id.is_some());
-                let earlier = heard.report.filter(|_| is_continued);
+                let earlier = if is_continued { heard.report } else { None };
                 let earlier = earlier.map(|report| (report.priority, report.offset));
                 let told = info.master.map(|master| (info.priority, master.offset));
                 let (priority, offset) = told.or(earlier).unwrap_or(UNKNOWN);

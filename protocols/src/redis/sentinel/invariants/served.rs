@@ -64,7 +64,7 @@ fn impatience(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     recovery.node_list().iter().find_map(|(_, node_spec)| {
         let RedisRole::Client(client) = &node_spec.role else { return None };
         let retry = client.retry.unwrap_or(recovery.config().client_retry);
-        too_slow("a reply", question, retry).filter(|_| client.asks_sentinels)
+        if client.asks_sentinels { too_slow("a reply", question, retry) } else { None }
     })
 }
 

@@ -159,7 +159,9 @@ impl<'s, 'a> Walk<'s, 'a> {
     /// Explains the time before an event, and returns the event from which the way goes on.
     fn step(&mut self, event: &'a TraceEvent) -> Option<&'a TraceEvent> {
         let node = event.node?;
-        if let Some(rule) = ended_rule(self.scene, event).filter(|_| self.passed.insert(event.id)) {
+        if let Some(rule) = ended_rule(self.scene, event)
+            && self.passed.insert(event.id)
+        {
             let since = before(event.at, rule.length?);
             self.claim(
                 since,
@@ -317,7 +319,8 @@ impl<'s, 'a> Walk<'s, 'a> {
             let late = Reason::of_hop(self.scene, Kind::Fault, hop, late);
             // A reset reaches a client long after another node could have served it.
             let change = self.latest_change(hop.to, span).filter(|it| it.is_new_leader);
-            let cut = change.filter(|_| !matches!(arrival.what, EventKind::Delivered { .. }));
+            let cut =
+                if matches!(arrival.what, EventKind::Delivered { .. }) { None } else { change };
             let span = Window { from: cut.map_or(span.from, |it| it.event.at), ..span };
             let rest = |walk: &Self| Window { to: walk.now.min(span.to), ..span };
             self.blame(span, |fault| fault.stops(hop), &late);

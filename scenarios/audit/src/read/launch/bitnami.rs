@@ -62,9 +62,10 @@ fn translated(given: &Variables, at: &Snippet, product: &str) -> Result<Variable
     variables.set("REDIS_MASTER_SET", at.with(if is_redis { "mymaster" } else { "myprimary" }));
     variables.set("REDIS_DATA_DIR", at.with(format!("/bitnami/{product}/data")));
     for (name, value) in &given.0 {
-        let Some(rest) = name.strip_prefix(prefix).filter(|_| !value.text.is_empty()) else {
+        let Some(rest) = name.strip_prefix(prefix) else { continue };
+        if value.text.is_empty() {
             continue;
-        };
+        }
         let rest = if is_redis { rest.to_owned() } else { rest.replace("PRIMARY", "MASTER") };
         let name = format!("REDIS_{rest}");
         let text = value.text.as_str();
@@ -138,7 +139,8 @@ pub(super) fn redis(
         |name: &str| machine.configuration(&at.with(format!("/opt/bitnami/{home}/{name}.conf")));
     let whole = mounted(&format!("mounted-etc/{file}"))?;
     // The script writes the variables into this file.
-    let edited = mounted(&format!("etc/{file}"))?.filter(|_| whole.is_none());
+    let edited = mounted(&format!("etc/{file}"))?;
+    let edited = if whole.is_none() { edited } else { None };
     let overrides = mounted("mounted-etc/overrides")?;
     let templates: &[&str] = match variant {
         "sentinel" => &[SENTINEL],

@@ -80,7 +80,10 @@ impl Image {
 pub(super) fn version(reference: &str) -> Option<Version> {
     let path = reference.split('@').next()?;
     let is_redis = matches!(Image::of(path), Image::Redis | Image::BitnamiRedis(_));
-    let (name, tag) = file_name(path).split_once(':').filter(|_| is_redis)?;
+    if !is_redis {
+        return None;
+    }
+    let (name, tag) = file_name(path).split_once(':')?;
     let parts = tag.split('-').next()?.split('.');
     let number = parts.map(|part| part.parse().ok()).collect::<Option<Vec<u32>>>()?;
     Some(Version { product: if name.starts_with("valkey") { "Valkey" } else { "Redis" }, number })

@@ -276,7 +276,7 @@ fn of_document(document: &Node, store: &mut Store<'_>) -> Result<Vec<Draft>, Pro
         return Ok(vec![own]);
     }
     let is_pod = document.text("kind").is_some_and(|kind| kind.text == "Pod");
-    let spec = document.get("spec").filter(|_| is_pod);
+    let spec = if is_pod { document.get("spec") } else { None };
     let mut drafts = Vec::new();
     for container in spec.map(|spec| spec.list("containers")).unwrap_or_default() {
         let mut machine = Machine::new(store);

@@ -102,7 +102,7 @@ pub(super) fn redis(
     }
     lines.extend(options);
     let lines = with_includes(machine, lines)?;
-    let rewritten = file.filter(|_| is_sentinel).map(|file| file.text.clone());
+    let rewritten = if is_sentinel { file.map(|file| file.text.clone()) } else { None };
     let draft = Draft { rewritten, ..Draft::new(Format::Conf, &path, lines) };
     if is_sentinel && !draft.has("sentinel") {
         return Err(program.problem("no file names the master of this Sentinel", COPY_OUT));

@@ -166,7 +166,8 @@ impl Machine<'_, '_> {
         *rest = after;
         let value = match in_brackets {
             Some(_) => self.output_of(&at.with(inner))?,
-            None => self.variable(inner).filter(|_| text.starts_with('$')),
+            None if text.starts_with('$') => self.variable(inner),
+            None => None,
         };
         if value.is_none() {
             self.refuse(at, "the files do not show the value of a variable or a `$(…)` here");
@@ -195,7 +196,7 @@ impl Machine<'_, '_> {
         let (source, filter) = command.text.split_once('|').unwrap_or((command.text.as_str(), ""));
         let filter: String = filter.chars().filter(char::is_ascii_alphanumeric).collect();
         let is_simple = !source.contains([';', '&', '<', '>', '(', '`', '\n']);
-        let words: Vec<&str> = source.split_whitespace().filter(|_| is_simple).collect();
+        let words: Vec<&str> = if is_simple { source.split_whitespace().collect() } else { vec![] };
         Ok(match (words.as_slice(), filter.as_str()) {
             (["hostname"] | ["hostname", "-i"], "" | "awkprint1") => self.variable("HOSTNAME"),
             // Without a filter, `getent` prints the name after the address.

@@ -191,7 +191,10 @@ impl Machine<'_, '_> {
         }
         self.variables = variables;
         let matters = output.is_err() || !self.drafts.is_empty();
-        self.refusal.clone().filter(|_| matters).map_or(output, Err)
+        if matters && let Some(refusal) = &self.refusal {
+            return Err(refusal.clone());
+        }
+        output
     }
 
     fn program(
@@ -238,7 +241,9 @@ impl Machine<'_, '_> {
 
     /// Follows a server, a script, or the creation of a cluster. Refuses any other program.
     fn start(&mut self, program: &Snippet, rest: &[Snippet], is_path: bool) -> Result<(), Problem> {
-        if let Some(creation) = Creation::of(rest)?.filter(|_| !hides_some(rest)) {
+        if let Some(creation) = Creation::of(rest)?
+            && !hides_some(rest)
+        {
             self.creation = Some(creation);
             return Ok(());
         }
@@ -265,7 +270,10 @@ impl Machine<'_, '_> {
         let has_server = self.image.is_some_and(|image| image != Image::Other);
         let can_start = names_server || (is_script && has_server && self.depth > 1);
         self.has_started |= can_start;
-        self.refusal.clone().filter(|_| can_start).map_or(Ok(()), Err)
+        if can_start && let Some(refusal) = &self.refusal {
+            return Err(refusal.clone());
+        }
+        Ok(())
     }
 }
 

@@ -135,7 +135,7 @@ pub(super) fn unlisted_sentinel<'s>(
     for sentinel in sentinels {
         hosts.remove(&sentinel.host);
     }
-    let host = hosts.first().filter(|_| hosts.len() == missing).cloned();
+    let host = if hosts.len() == missing { hosts.first().cloned() } else { None };
     let has_own_host = host.is_none();
     let address = if let Some(host) = host {
         notes.assume(BESIDE_SERVER);

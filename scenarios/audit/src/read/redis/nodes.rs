@@ -121,7 +121,7 @@ fn node<'a>(at: Line<'a>, notes: &mut Notes) -> Result<Node<'a>, Problem> {
     Ok(Node {
         at,
         host: if host.is_empty() { None } else { Some(address::host(at, host)?) },
-        port: address::port(at, tls_port.filter(|_| port == "0").unwrap_or(port))?,
+        port: address::port(at, if port == "0" { tls_port.unwrap_or(port) } else { port })?,
         master: is_among("replica", &flags).then_some(*master),
         slots: slots(at, ranges, notes)?,
         flags,

@@ -41,7 +41,7 @@ impl Known {
                 self.add_server(replica, Some(&monitor.master.address));
             }
         }
-        let as_master = source.owner.as_ref().filter(|_| !source.is_sentinel);
+        let as_master = if source.is_sentinel { None } else { source.owner.as_ref() };
         for replica in &source.replicas {
             self.add_server(replica, replica.master.as_ref().or(as_master));
         }

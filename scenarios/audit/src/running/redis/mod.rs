@@ -205,7 +205,7 @@ impl Describer<'_> {
             // Gossip takes time, so a node knows its own role best.
             let own_table = survey.reading(address).map_or(&[][..], |reading| &reading.nodes);
             let own = own_table.iter().find(|own| own.is_myself && own.master.is_some());
-            let node = own.filter(|_| node.slots.is_empty()).unwrap_or(node);
+            let node = if node.slots.is_empty() { own.unwrap_or(node) } else { node };
             let role = match node.master.as_deref().and_then(|id| addresses.get(id)) {
                 Some(master) => self.replica_role(address, master),
                 None => Duty::Master { slots: node.slots.clone() },

@@ -36,7 +36,10 @@ impl Draw<'_> {
     }
 
     fn scale(&mut self, path: &str, usual: SpanFile, factors: &[(u64, u64)]) {
-        let Some((of_min, of_max)) = self.pick(factors).filter(|_| self.is(60)) else { return };
+        let Some((of_min, of_max)) = self.pick(factors) else { return };
+        if !self.is(60) {
+            return;
+        }
         let scaled = |time: Duration, percent: u64| {
             Duration::micros((time.as_nanos() / 100_000 * percent).max(1))
         };

@@ -31,7 +31,10 @@ impl Draw<'_> {
         if !self.entry.spellings.has_node_settings || self.strict.is_some() {
             return None;
         }
-        let kind = group["role"].as_object()?.keys().next().filter(|_| self.is(PERCENT))?;
+        let kind = group["role"].as_object()?.keys().next()?;
+        if !self.is(PERCENT) {
+            return None;
+        }
         let setting = self.pick(self.entry.settings)?;
         if self.has_varied_member(setting.name) {
             return None;

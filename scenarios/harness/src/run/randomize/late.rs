@@ -32,12 +32,16 @@ impl Draw<'_> {
             let at = self.rng.between(from, until - 2);
             let change = if self.is(67) { "return" } else { "change" };
             let mut hold = json!({ "count": 1, "until": change });
-            if let Some(kind) = self.pick(&kinds).filter(|_| self.is(67)) {
+            if let Some(kind) = self.pick(&kinds)
+                && self.is(67)
+            {
                 hold["kind"] = json!(kind);
             }
             if self.is(50) {
                 hold["to"] = json!(self.office());
-            } else if let Some(server) = self.pick(servers).filter(|_| self.is(50)) {
+            } else if let Some(server) = self.pick(servers)
+                && self.is(50)
+            {
                 hold["to"] = json!(server);
             }
             self.steps.push(step(at, &json!({ "hold": hold })));

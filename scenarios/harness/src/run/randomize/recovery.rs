@@ -11,6 +11,7 @@ use sim_engine::{Delay, Duration};
 use super::Draw;
 use crate::check::Scenario;
 use crate::file::EVENTS_MAX;
+use crate::file::QUIET_END;
 use crate::run::prepared::Prepared;
 use crate::run::protocol::Delays;
 
@@ -97,7 +98,9 @@ impl Draw<'_> {
         }
         let within = need.max(rest);
         self.change("chaos.within", json!(within));
-        self.stretch_run(until + within + AFTERWARDS);
+        let quiet_end = self.scenario.value()["systems"][0]["config"][QUIET_END].as_str();
+        let afterwards = quiet_end.and_then(|text| text.parse().ok()).unwrap_or(AFTERWARDS);
+        self.stretch_run(until + within + afterwards);
         self.stretch_workloads(drawn, within);
     }
 

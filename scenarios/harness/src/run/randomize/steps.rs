@@ -80,7 +80,10 @@ impl Draw<'_> {
 
     fn repeated_command(&mut self, subjects: &[String], times: u64, until: u64) -> Option<Value> {
         // Only the leader accepts some commands, and others are meant for one server.
-        let receiver = self.pick(subjects).filter(|_| self.is(33)).map_or("server", String::as_str);
+        let receiver = match self.pick(subjects) {
+            Some(subject) if self.is(33) => subject.as_str(),
+            _ => "server",
+        };
         let command = self.command(receiver, subjects)?;
         let (from, _) = self.window();
         let at = self.rng.between(from, from.midpoint(until));
@@ -93,8 +96,10 @@ impl Draw<'_> {
 
     /// Usually the leader. Some systems have further offices, such as that of a controller.
     pub(super) fn office(&mut self) -> &'static str {
-        let state = self.pick(self.entry.roles).filter(|state| **state != "client");
-        state.filter(|_| self.is(25)).map_or("leader", |state| state)
+        match self.pick(self.entry.roles) {
+            Some(&state) if state != "client" && self.is(25) => state,
+            _ => "leader",
+        }
     }
 
     /// A cut around a node and some of the clients. The others go on using the rest.
@@ -155,7 +160,9 @@ impl Draw<'_> {
             let crash = json!({ "crash": { "node": "followers", "of": "process" } });
             steps.push(lasting(cut, self.rng.between(1, 10), &crash));
         }
-        if let Some(command) = self.command("target", servers).filter(|_| self.is(50)) {
+        if let Some(command) = self.command("target", servers)
+            && self.is(50)
+        {
             steps.push(step(cut + self.rng.between(1, lasts / 2), &command));
         }
         if parts.crashes {

@@ -172,7 +172,7 @@ impl NodeArguments {
                 (&["1", "2", "3"], json!({ "send": 8, "poll": 8, "list-offsets": 1 }))
             }
         };
-        let numbered = self.key_count.filter(|_| keys.len() > 1);
+        let numbered = if keys.len() > 1 { self.key_count } else { None };
         let numbered = numbered.map(|count| (1..=count).map(|key| key.to_string()).collect());
         let keys = numbered.map_or_else(|| json!(keys), |keys: Vec<String>| json!(keys));
         let final_mix = match self.workload {

@@ -45,27 +45,35 @@ impl Service<'_> {
         }
         let test =
             self.node.get("healthcheck").map(|check| check.texts("test")).unwrap_or_default();
-        if let Some(first) = test.first().filter(|_| changes_servers(&test)) {
+        if let Some(first) = test.first()
+            && changes_servers(&test)
+        {
             let what = "this health check changes the servers while they run";
             return Err(first.problem(what, "let it only ask, as `redis-cli ping` does"));
         }
         Ok(())
     }
 
-    /// Refuses a service without a server if its script can rewrite what a server reads.
+    /// Refuses a service without a server if it can rewrite what a server reads.
+    ///
+    /// An application often mounts the whole project for its own sources. That counts only if it
+    /// runs a script.
     pub(super) fn check_helper(&self, project: &Project) -> Result<(), Problem> {
         let command = [self.node.texts("entrypoint"), self.node.texts("command")].concat();
         let mut words = command.iter().flat_map(|part| part.text.split_whitespace());
-        if !words.any(|word| is_listed(file_name(word), WRITERS) || ending(word) == "sh") {
-            return Ok(());
-        }
+        let runs_script =
+            words.any(|word| is_listed(file_name(word), WRITERS) || ending(word) == "sh");
         let drafts = project.containers.iter().flat_map(|container| &container.drafts);
         let lines = drafts.flat_map(|draft| &draft.lines);
         let mut files: BTreeSet<&str> = lines.map(|line| line.path.as_str()).collect();
         files.remove(project.path.as_str());
         for volume in self.volumes().iter().filter(|volume| !volume.is_read_only) {
             let Source::Bind(source) = &volume.source else { continue };
-            if files.iter().any(|file| cleaned(file.as_ref()).starts_with(cleaned(source))) {
+            let is_mounted = |file: &str| cleaned(file.as_ref()).starts_with(cleaned(source));
+            if is_mounted(&project.path) && !runs_script {
+                continue;
+            }
+            if files.iter().any(|file| is_mounted(file)) {
                 let what = "this service can rewrite the configuration of a server";
                 return Err(volume.at.problem(what, "if it does not, mount this read-only"));
             }

@@ -303,7 +303,7 @@ impl Network<'_> {
         let is_spare = lists_services
             && !listed.contains(&container.host)
             && container.drafts.iter().all(Draft::is_node);
-        if let Some(profile) = container.profile.as_ref().filter(|_| !is_spare) {
+        if !is_spare && let Some(profile) = container.profile.as_ref() {
             launches.provisos.push((format!("the profile `{profile}` is started"), PROFILE));
         }
         for draft in &container.drafts {
@@ -311,7 +311,7 @@ impl Network<'_> {
             let mut draft = draft.clone();
             if container.is_on_host_network {
                 let is_placed = is_whole && draft.format == Format::Conf;
-                draft.host = self.machine.clone().filter(|_| is_placed);
+                draft.host = if is_placed { self.machine.clone() } else { None };
             } else if is_whole {
                 let implied = implied_resolution(&draft);
                 draft.lines.extend(implied);

@@ -88,7 +88,8 @@ impl Service<'_> {
         let image = self.node.text("image").map(|image| &image.text);
         let all = services(self.document).into_iter().flat_map(|map| map.entries.values());
         let mut twins = all.filter(|other| other.text("image").map(|its| &its.text) == image);
-        let shared = twins.find_map(|other| other.get("build")).filter(|_| image.is_some());
+        let shared =
+            if image.is_some() { twins.find_map(|other| other.get("build")) } else { None };
         self.node.get("build").or(shared)
     }
 
@@ -142,7 +143,10 @@ impl Service<'_> {
         let active = self.variables.get("COMPOSE_PROFILES").map_or("", |list| list.text.as_str());
         let profiles = self.node.texts("profiles");
         let is_active = |profile: &Snippet| active.split(',').any(|name| name == profile.text);
-        let first = profiles.first().filter(|_| !profiles.iter().any(is_active))?;
+        let first = profiles.first()?;
+        if profiles.iter().any(is_active) {
+            return None;
+        }
         Some(shown(&first.text).to_owned())
     }
 

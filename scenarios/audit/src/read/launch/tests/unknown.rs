@@ -267,6 +267,11 @@ fn what_can_change_or_prevent_a_server_is_refused() {
     let asleep = "sh -c 'sleep infinity; redis-server /conf/redis.conf'";
     for (old, new, expected) in [
         (":ro", "", "can rewrite the configuration"),
+        (
+            "sh -c 'sed -i s/yes/no/ /work/redis.conf'\n    volumes: ['.:/work:ro']",
+            "python fix.py\n    volumes: ['./redis.conf:/redis.conf']",
+            "can rewrite the configuration",
+        ),
         ("image: redis:7", health, "health check changes the servers"),
         ("redis-server /conf/redis.conf", asleep, "never ends"),
     ] {
