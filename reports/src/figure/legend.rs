@@ -284,6 +284,7 @@ fn visible_bars(layout: &Layout) -> impl Iterator<Item = &Bar> {
 fn roles(frame: &Frame<'_>, layout: &Layout, style: BarStyle) -> Vec<&'static str> {
     let drawn = visible_bars(layout).any(|bar| bar.style == style);
     let mut roles = Vec::new();
+    let mut campaigns = Vec::new();
     for state in frame
         .scene
         .states
@@ -294,7 +295,15 @@ fn roles(frame: &Frame<'_>, layout: &Layout, style: BarStyle) -> Vec<&'static st
         let is_client = frame.scene.is_client(state.node);
         if is_same && !is_client && !roles.contains(&state.label()) {
             roles.push(state.label());
+            if state.label() != state.standing.role && state.meanings.contains(&Meaning::Campaigns)
+            {
+                campaigns.push(state.label());
+            }
         }
+    }
+    // A campaign with a label of its own is a case of another state, and its bar has that label.
+    if roles.len() > campaigns.len() {
+        roles.retain(|role| !campaigns.contains(role));
     }
     roles
 }

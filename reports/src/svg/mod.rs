@@ -20,6 +20,10 @@ use crate::lang::{self, translate};
 /// A length in tenths of a pixel.
 pub(crate) type Px = i32;
 
+/// No group sets these attributes, so an element without one has this value.
+const DEFAULTS: [(&str, &str); 3] =
+    [("font-weight", "400"), ("text-anchor", "start"), ("stroke-width", "1")];
+
 /// An SVG document being written.
 #[derive(Debug, Default)]
 pub(crate) struct Svg {
@@ -38,8 +42,11 @@ impl Element {
         Self { tag, attributes: String::new() }
     }
 
-    /// Adds an attribute with its value escaped.
+    /// Adds an attribute with its value escaped, unless SVG has that value anyway.
     pub(crate) fn attr(mut self, name: &str, value: &str) -> Self {
+        if DEFAULTS.contains(&(name, value)) {
+            return self;
+        }
         self.attributes.push(' ');
         self.attributes.push_str(name);
         self.attributes.push_str("=\"");

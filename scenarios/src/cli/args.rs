@@ -61,11 +61,11 @@ pub(super) enum Command {
     List(ListArguments),
     /// Show the lesson, the nodes and the steps of a scenario
     Show(ShowArguments),
-    /// Explain a term, an invariant, a setting, an error reply or any other name
+    /// Explain a term, an invariant, a setting or any other name
     Explain(ExplainArguments),
     /// Write the course, or your selection of lessons, as a website
     Gallery(GalleryArguments),
-    /// Test a program in any language that speaks Maelstrom's protocol
+    /// Test a program in any language, by Maelstrom's protocol
     #[cfg(unix)]
     Node(Box<super::commands::node::NodeArguments>),
     /// Run all scenarios with many seeds, with one result

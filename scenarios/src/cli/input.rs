@@ -14,6 +14,7 @@ use partitura::sweep::Workers;
 use reports::sweep::Replayed;
 
 use super::command::quoted;
+use super::program::keep_as_written;
 use crate::registry::shipped;
 use crate::scenario::Scenario;
 
@@ -32,6 +33,10 @@ pub(super) fn harness_scenario(argument: &str) -> Result<partitura::Scenario, Pr
     let scenario = shipped().load(argument)?;
     if is_path(argument) && is_outdated(scenario.source()) {
         note_outdated(scenario.document.origin());
+    }
+    if is_path(argument) {
+        keep_as_written(scenario.title());
+        keep_as_written(scenario.lesson());
     }
     Ok(scenario)
 }

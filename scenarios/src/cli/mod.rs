@@ -78,7 +78,10 @@ pub fn main_with<A: Into<OsString> + Clone>(
     crate::external::allow_programs();
     let arguments: Vec<OsString> = arguments.into_iter().map(Into::into).collect();
     let called = program::set_called(arguments.first().cloned());
-    let arguments = match parse(arguments, called) {
+    for argument in arguments.iter().skip(1) {
+        program::keep_as_written(&argument.to_string_lossy());
+    }
+    let arguments = match parse(with_help_as_flag(arguments), called) {
         Ok(arguments) => arguments,
         Err(error) => {
             let code = u8::try_from(error.exit_code()).unwrap_or(BAD_INPUT);
@@ -98,6 +101,15 @@ pub fn main_with<A: Into<OsString> + Clone>(
     };
     answer.notes.insert_str(0, &input::take_note());
     print(&answer)
+}
+
+/// Turns `help` into `--help`, and `help sweep` into `sweep --help`.
+fn with_help_as_flag(mut arguments: Vec<OsString>) -> Vec<OsString> {
+    if arguments.get(1).is_some_and(|word| word == "help") {
+        arguments.remove(1);
+        arguments.push("--help".into());
+    }
+    arguments
 }
 
 /// Parses the arguments. Help shows the name that the program was called by.

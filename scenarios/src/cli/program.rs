@@ -4,7 +4,7 @@
 
 use std::ffi::OsString;
 use std::path::Path;
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 use super::command::quoted;
 
@@ -12,6 +12,31 @@ use super::command::quoted;
 const NAME: &str = "partitura";
 
 static CALLED: OnceLock<String> = OnceLock::new();
+
+/// The words that follow the name of the program in the user's own texts.
+static OF_USER: Mutex<Vec<Vec<String>>> = Mutex::new(Vec::new());
+
+/// Records a text of the user, such as a title, so that it is printed as it was given.
+pub(super) fn keep_as_written(text: &str) {
+    let sequels = text.match_indices(NAME).map(|(at, _)| first_words(&text[at + NAME.len()..]));
+    let sequels = sequels.filter(|words| !words.is_empty());
+    OF_USER.lock().unwrap_or_else(PoisonError::into_inner).extend(sequels);
+}
+
+/// Up to three words after a space, without their punctuation.
+fn first_words(text: &str) -> Vec<String> {
+    if !text.starts_with(char::is_whitespace) {
+        return Vec::new();
+    }
+    let words = text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
+    words.take(3).map(str::to_owned).collect()
+}
+
+fn is_of_user(after: &str) -> bool {
+    let words = first_words(after);
+    let of_user = OF_USER.lock().unwrap_or_else(PoisonError::into_inner);
+    of_user.iter().any(|own| words.starts_with(own))
+}
 
 /// Records how the program was called. Returns its name.
 pub(super) fn set_called(program: Option<OsString>) -> &'static str {
@@ -34,7 +59,9 @@ fn replace(text: &str, called: &str) -> String {
     while let Some(at) = rest.find(NAME) {
         let before = &rest[..at];
         let after = &rest[at + NAME.len()..];
-        let is_command = can_precede_command(before) && begins_with_argument(after);
+        let is_command = after.starts_with(char::is_whitespace)
+            && can_precede_command(before)
+            && !is_of_user(after);
         out.push_str(before);
         out.push_str(if is_command { called } else { NAME });
         rest = after;
@@ -47,16 +74,6 @@ fn replace(text: &str, called: &str) -> String {
 fn can_precede_command(before: &str) -> bool {
     let plain = anstream::adapter::strip_str(before).to_string();
     plain.is_empty() || ["\n", "  ", "`", ": ", "："].iter().any(|end| plain.ends_with(end))
-}
-
-/// True if a text begins with a space and what the program takes as its first argument.
-fn begins_with_argument(after: &str) -> bool {
-    let Some(arguments) = after.strip_prefix(' ') else { return false };
-    let is_word = |c: char| c.is_ascii_lowercase();
-    let first = arguments.split(|c: char| c.is_whitespace() || "`\x1b".contains(c)).next();
-    let first = first.unwrap_or_default();
-    // Options, files, placeholders and the names of the catalog have more than small letters.
-    !first.chars().all(is_word) || super::commands().iter().any(|command| command == first)
 }
 
 /// In the workspace, `cargo run` calls the program by a relative path. The variable is also set in
@@ -120,7 +137,8 @@ mod tests {
             replace(text, "cargo run --"),
             "hint: `cargo run -- list`, not partitura-out/a or my-partitura b\ncargo run -- x.json"
         );
-        for title in ["What partitura shows", "A partitura test", "partitura finds it"] {
+        for title in ["What partitura shows", "A: partitura why", "partitura 2.0 finds it"] {
+            keep_as_written(title);
             assert_eq!(replace(title, "./p"), title);
         }
         assert_eq!(replace("a build of `partitura`", "./p"), "a build of `partitura`");

@@ -232,7 +232,8 @@ fn containers_survive_only_on_different_machines() {
     let on_bridge = format!("services:\n{}  queue:\n    image: apache/kafka\n", services.concat());
     let (code, out) = text(&folder("compose.yml", &on_bridge), "compose.yml --no-files");
     assert!(code == 0 && out.contains("✓ writes resume after the loss of any one container"));
-    assert!(out.contains("single point of") && out.contains("services not judged: queue"), "{out}");
+    assert!(out.contains("That machine is a single"), "{out}");
+    assert!(out.contains("services not judged: queue"), "{out}");
 
     let overlay = "networks: {default: {driver: overlay}}\n";
     let folder = folder("compose.yml", &format!("services:\n{}{overlay}", services.concat()));

@@ -48,6 +48,7 @@ fn new_takes_the_terms_that_list_knows() {
 #[test]
 fn help_fits_a_screen_and_names_the_complete_one() {
     let (_, out, _) = Folder::new("help").texts("--help");
+    assert_eq!(Folder::new("help").texts("help").1, out);
     assert!(out.lines().count() <= 24 && out.contains("partitura --help-all"), "{out}");
 }
 

@@ -13,7 +13,6 @@ impl Pen<'_> {
             let prefix = std::mem::replace(&mut self.prefix, inner);
             self.plot = &inset.plot;
             self.write(&inset.heading, (280, inset.top), (Font::TABLE, Token::Ink), "start");
-            self.hatches();
             self.plot();
             (self.plot, self.prefix) = (&layout.plot, prefix);
             self.end_group();

@@ -35,7 +35,6 @@ impl Pen<'_> {
         let inner = self.id("lens");
         let prefix = std::mem::replace(&mut self.prefix, inner);
         self.plot = &lens.plot;
-        self.hatches();
         self.panel();
         (self.plot, self.prefix) = (&outer.plot, prefix);
     }

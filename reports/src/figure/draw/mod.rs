@@ -10,9 +10,11 @@ mod plot;
 mod rows;
 mod shapes;
 
+use std::collections::BTreeMap;
+
 use crate::figure::layout::{Layout, Plot};
 use crate::preset::{SLIDE, SLIDE_TEXT};
-use crate::svg::{Element, Font, HUES, Px, Rect, Svg, Token, dark_style, px, with_least_size};
+use crate::svg::{Element, Font, Px, Rect, Svg, Token, dark_style, px, with_least_size};
 
 const SANS: &str =
     "Inter, 'Segoe UI', Roboto, 'Helvetica Neue', Arial, 'Liberation Sans', sans-serif";
@@ -25,6 +27,8 @@ struct Pen<'l> {
     /// The plot that is being drawn: that of the layout, or of its lens.
     plot: &'l Plot,
     prefix: String,
+    /// The ids and colors of the hatch patterns that have been used.
+    hatches: BTreeMap<String, Token>,
 }
 
 /// Draws layouts below each other in one document.
@@ -36,8 +40,13 @@ pub(super) fn draw(pages: &[(&Layout, Px)], prefix: &str) -> String {
 fn document(pages: &[(&Layout, Px)], prefix: &str) -> String {
     let Some((first, _)) = pages.first() else { return String::new() };
     let height = pages.iter().map(|(layout, y)| y + layout.height).max().unwrap_or(0);
-    let mut pen =
-        Pen { svg: Svg::default(), layout: first, plot: &first.plot, prefix: prefix.to_owned() };
+    let mut pen = Pen {
+        svg: Svg::default(),
+        layout: first,
+        plot: &first.plot,
+        prefix: prefix.to_owned(),
+        hatches: BTreeMap::new(),
+    };
     pen.open(pages, height);
     for ((layout, y), n) in pages.iter().zip(0..) {
         (pen.layout, pen.plot) = (layout, &layout.plot);
@@ -46,7 +55,6 @@ fn document(pages: &[(&Layout, Px)], prefix: &str) -> String {
             let moved = Element::new("g").attr("transform", &format!("translate(0 {})", px(*y)));
             pen.svg.open(&moved);
         }
-        pen.hatches();
         pen.head();
         layout.sketch.draw(&mut pen.svg);
         pen.panel();
@@ -57,6 +65,7 @@ fn document(pages: &[(&Layout, Px)], prefix: &str) -> String {
             pen.svg.close("g");
         }
     }
+    pen.define_hatches();
     pen.svg.close("svg");
     // Inserted afterwards: the rules contain quotation marks, which the writer would escape.
     pen.svg.finish().replacen("<style></style>", &format!("<style>{}</style>", dark_style()), 1)
@@ -108,21 +117,24 @@ impl Pen<'_> {
         self.svg.close("g");
     }
 
-    /// Defines the hatch patterns of bars and faults.
-    fn hatches(&mut self) {
+    /// The value of `fill` for hatches in this color.
+    fn hatched(&mut self, token: Token) -> String {
+        let id = self.id(&format!("hatch-{}", token.name()));
+        let fill = format!("url(#{id})");
+        self.hatches.insert(id, token);
+        fill
+    }
+
+    fn define_hatches(&mut self) {
         self.svg.open(&Element::new("defs"));
-        for hue in 0..HUES {
-            let id = self.id(&format!("hatch{}", hue + 1));
-            self.hatch(&id, 60, (Token::Epoch(hue), 20));
+        for (id, token) in std::mem::take(&mut self.hatches) {
+            self.define_hatch(&id, token);
         }
-        let id = self.id("hatch0");
-        self.hatch(&id, 60, (Token::Muted, 20));
-        let id = self.id("hatchf");
-        self.hatch(&id, 70, (Token::Fault, 11));
         self.svg.close("defs");
     }
 
-    fn hatch(&mut self, id: &str, pitch: Px, (token, width): (Token, Px)) {
+    fn define_hatch(&mut self, id: &str, token: Token) {
+        let (pitch, width) = if token == Token::Fault { (70, 11) } else { (60, 20) };
         let pattern = Element::new("pattern")
             .attr("id", id)
             .px("width", pitch)

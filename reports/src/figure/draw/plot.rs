@@ -5,7 +5,7 @@ use crate::figure::layout::{
     Anchor, Arrow, BESIDE_NAMES, Bar, BarStyle, Head, Line, OpBox, OpEnd, Tag, Wall,
 };
 use crate::story::words;
-use crate::svg::{Element, Font, HUES, Px, Rect, Segment, Token, cut, path};
+use crate::svg::{Element, Font, Px, Rect, Segment, Token, cut, path};
 
 impl Pen<'_> {
     pub(super) fn plot(&mut self) {
@@ -173,8 +173,7 @@ impl Pen<'_> {
             BarStyle::Hatched => {
                 let shape = rect_element(rect).attr("rx", "3");
                 self.svg.put(&shape.clone().fill(tint).stroke(hue, 14));
-                let number = if epoch == 0 { 0 } else { (epoch - 1) % u64::from(HUES) + 1 };
-                let hatch = format!("url(#{})", self.id(&format!("hatch{number}")));
+                let hatch = self.hatched(Token::of_epoch(epoch));
                 self.svg.put(&shape.attr("fill", &hatch));
             }
             BarStyle::Hollow | BarStyle::Outlined => {
@@ -228,7 +227,7 @@ impl Pen<'_> {
 
     pub(super) fn fault_fill(&mut self, rect: Rect) {
         self.svg.put(&rect_element(rect).fill(Token::FaultTint));
-        let hatch = format!("url(#{})", self.id("hatchf"));
+        let hatch = self.hatched(Token::Fault);
         self.svg.put(&rect_element(rect).attr("fill", &hatch));
     }
 

@@ -38,7 +38,6 @@ impl Output<'_> {
         screen.add_failures();
         screen.add_advice();
         screen.add_notes();
-        screen.lines.push(String::new());
         screen.add("", &self.availability(), 2);
         screen.add("", &self.brief_loss(), 2);
         screen.lines.join("\n") + "\n"

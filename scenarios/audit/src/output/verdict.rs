@@ -15,8 +15,8 @@ const STOPS_IN_ANY_VERSION: &str =
     "Before Redis 7, any `bind` ends protected mode, but a lost host still stops writes.";
 const ONE_MACHINE: &str = "The containers share a bridge network, so they run on one machine. \
     That machine is a single point of failure.";
-const FROM_FILES: &str = "This assumes that the servers start as the files say. To check the \
-    running ones, give an address instead of the files.";
+const FROM_FILES: &str =
+    "This assumes that the servers start as the files say. An address checks the running ones.";
 const FROM_SERVERS: &str = "Each address counts as a machine of its own; `--zone` groups them.";
 const SERVICES_SHOWN: usize = 8;
 

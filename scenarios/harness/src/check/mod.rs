@@ -14,7 +14,6 @@ pub use crate::document::{read, read_at_most};
 pub(crate) use nodes::nodes_path;
 pub use nodes::{NodeFile, nodes_of};
 pub(crate) use rules::check_delay;
-pub(crate) use survived::ALL_SURVIVED;
 pub(crate) use topology::{check_links, topology};
 
 use serde_json::Value;

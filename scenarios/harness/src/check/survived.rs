@@ -1,10 +1,8 @@
 //! The word in `chaos.kinds` that follows the protocols, so that a new fault needs no new files.
 
 use crate::document::{Complaint, Path};
-use crate::file::ScenarioFile;
-use crate::run::Registry;
-
-pub(crate) const ALL_SURVIVED: &str = "all-survived";
+use crate::file::{ALL_SURVIVED, ScenarioFile};
+use crate::run::registry::Registry;
 
 /// Replaces the word by the kinds of faults that all systems of the file survive.
 pub(super) fn expand(file: &mut ScenarioFile, registry: &Registry) -> Result<(), Complaint> {

@@ -3,7 +3,7 @@
 use sim_engine::Duration;
 
 use super::hosting::Guest;
-use crate::Scenario;
+use crate::check::Scenario;
 use crate::document::Problem;
 use crate::file::QUIET_END;
 

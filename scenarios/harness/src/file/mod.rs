@@ -63,3 +63,5 @@ pub const EXTERNAL: &str = "external";
 
 /// The setting of a test of Rust code that asks for a time without operations at the end of a run.
 pub(crate) const QUIET_END: &str = "quiet_end";
+/// The entry of `chaos.kinds` that stands for each kind that the protocols survive.
+pub(crate) const ALL_SURVIVED: &str = "all-survived";

@@ -79,7 +79,7 @@ pub(crate) fn format(_: &mut SchemaGenerator) -> Schema {
 /// Any kind of random fault.
 pub(crate) fn chaos_kinds(_: &mut SchemaGenerator) -> Schema {
     let mut names = ChaosKind::ALL.map(ChaosKind::name).to_vec();
-    names.push(crate::check::ALL_SURVIVED);
+    names.push(super::ALL_SURVIVED);
     json_schema!({ "type": "array", "items": { "enum": names } })
 }
 

@@ -51,12 +51,12 @@ fn collect_keys(value: &Value, path: &str, levels: usize, keys: &mut BTreeSet<St
     keys.insert(format!("{path}: {kind}"));
 }
 
-/// An optional key whose value was wrong: this outage has no majority, and waits for no setting.
-/// `outages.rs` reads the key in other runs.
+/// An optional key whose value was wrong: these outages last as long as a partition, whatever a
+/// setting is. `outages.rs` reads the key in other runs.
 fn is_corrected(command: &str, key: &str) -> bool {
-    let is_split_brain =
-        ["split-brain ", "comparison.json "].iter().any(|it| command.starts_with(it));
-    is_split_brain && key.ends_with("outages[].parts[].setting: string")
+    let partitioned = ["split-brain ", "comparison.json ", "replay failures/shrunk.json "];
+    partitioned.iter().any(|start| command.starts_with(start))
+        && key.ends_with("outages[].parts[].setting: string")
 }
 
 #[test]

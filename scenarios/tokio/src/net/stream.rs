@@ -166,7 +166,7 @@ impl AsRef<Self> for TcpStream {
     }
 }
 
-/// A descriptor that is no socket. Libraries such as `tonic` ask for one to set options; that fails.
+/// A descriptor that is no socket. Libraries such as `tonic` set options through it, in vain.
 #[cfg(unix)]
 impl std::os::fd::AsFd for TcpStream {
     fn as_fd(&self) -> std::os::fd::BorrowedFd<'_> {
