@@ -2,6 +2,7 @@
 //!
 //! Tasks run on one thread. The locks only make their handles `Send`, as `tokio::spawn` requires.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -40,6 +41,8 @@ pub(crate) struct Machine {
     pub(crate) effects: Lock<Vec<Effect>>,
     /// The reads and writes of the current step on sockets that have ended.
     futile_calls: Lock<u32>,
+    /// How many syncs have failed in this process, by the number of the inode.
+    pub(crate) failed_syncs: Lock<BTreeMap<u64, u32>>,
     pub(crate) disk_faults: Lock<DiskFaults>,
     rng: Lock<Rng>,
 }
@@ -85,6 +88,7 @@ impl Machine {
             term: Lock::default(),
             effects: Lock::new(effects),
             futile_calls: Lock::default(),
+            failed_syncs: Lock::default(),
             disk_faults: Lock::default(),
             rng: Lock::new(rng),
         }

@@ -262,7 +262,11 @@ fn catch_panics() {
 /// Prints what a test that passes has to say. `cargo test -- --show-output` shows it.
 #[expect(clippy::print_stderr, reason = "the test harness captures this macro")]
 pub(crate) fn note(subject: &str, sentence: &str) {
-    eprintln!("note: {subject}: {sentence}");
+    if subject.is_empty() {
+        eprintln!("note: {sentence}");
+    } else {
+        eprintln!("note: {subject}: {sentence}");
+    }
 }
 
 /// What a sweep leaves unmet, and the messages of its violations and panics.

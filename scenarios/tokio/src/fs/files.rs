@@ -1,6 +1,5 @@
 //! The operations on paths, with the errors of Linux. Each change becomes a record of the disk.
 
-use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::sync::{Arc, MutexGuard};
@@ -18,7 +17,6 @@ const NAMED_MAX: usize = 2;
 pub(crate) struct Files {
     tree: Tree,
     last_inode: u64,
-    failed_syncs: BTreeMap<Inode, u32>,
 }
 
 impl Files {
@@ -42,7 +40,7 @@ impl Files {
             effects.push(Effect::HoldUntilDurable);
         }
         let Recovery { visible: tree, last_inode, .. } = recovery;
-        (Self { tree, last_inode, failed_syncs: BTreeMap::new() }, states)
+        (Self { tree, last_inode }, states)
     }
 }
 
@@ -77,11 +75,6 @@ impl<'m> Session<'m> {
 
     pub(super) fn tree(&self) -> &Tree {
         &self.files.tree
-    }
-
-    /// How many syncs of a file have failed in this process.
-    pub(super) fn failed_syncs(&mut self, inode: Inode) -> &mut u32 {
-        self.files.failed_syncs.entry(inode).or_default()
     }
 
     pub(super) fn change(&mut self, words: String, change: Change) {

@@ -33,7 +33,8 @@ pub(super) struct Handle {
 
 impl Handle {
     pub(super) fn open(node: Node, inode: Inode, path: PathBuf, options: OpenOptions) -> Self {
-        let known_failures = Lock::new(*Session::of(&node.0).failed_syncs(inode));
+        let failures = node.0.failed_syncs.lock().get(&inode.number).copied();
+        let known_failures = Lock::new(failures.unwrap_or(0));
         Self { node, inode, path, options, position: Lock::default(), known_failures }
     }
 
@@ -51,9 +52,10 @@ impl Handle {
         let machine = &self.node.0;
         let slash = if self.inode.is_directory { "/" } else { "" };
         let words = format!("fsync({}{slash})", self.path.display());
-        let mut session = self.session();
-        let failures = session.failed_syncs(self.inode);
-        if machine.disk_faults.lock().fails_syncs {
+        let mut failed_syncs = machine.failed_syncs.lock();
+        let failures = failed_syncs.entry(self.inode.number).or_default();
+        // The next step learns whether the fault has further failures.
+        if std::mem::take(&mut machine.disk_faults.lock().fails_syncs) {
             *failures += 1;
             machine.cause(written(format!("{words} fails"), Kind::FailedSync(self.inode)));
         }

@@ -23,6 +23,11 @@ pub enum UnixListener {}
 #[non_exhaustive]
 pub enum UnixStream {}
 
+/// Stands for `tokio::net::unix::UCred`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum UCred {}
+
 impl UnixListener {
     /// Fails.
     pub fn bind(_path: impl AsRef<Path>) -> io::Result<Self> {
@@ -31,6 +36,11 @@ impl UnixListener {
 
     /// Cannot be called.
     pub async fn accept(&self) -> io::Result<(UnixStream, SocketAddr)> {
+        match *self {}
+    }
+
+    /// Cannot be called.
+    pub fn poll_accept(&self, _: &mut Context<'_>) -> Poll<io::Result<(UnixStream, SocketAddr)>> {
         match *self {}
     }
 
@@ -44,6 +54,16 @@ impl UnixStream {
     /// Fails.
     pub async fn connect(_path: impl AsRef<Path>) -> io::Result<Self> {
         Err(unsupported(WHAT))
+    }
+
+    /// Cannot be called.
+    pub fn peer_addr(&self) -> io::Result<SocketAddr> {
+        match *self {}
+    }
+
+    /// Cannot be called.
+    pub fn peer_cred(&self) -> io::Result<UCred> {
+        match *self {}
     }
 }
 

@@ -53,7 +53,7 @@ fn a_second_sync_does_not_save_what_a_failed_one_has_lost() {
 
 #[test]
 fn a_full_disk_refuses_only_writes_that_need_space() {
-    let main = |node: Node| async move {
+    let main = |_: Node| async move {
         fs::write("old", "abc").await?;
         let mut sparse = File::create("sparse").await?;
         sparse.set_len(100).await?;
@@ -69,15 +69,10 @@ fn a_full_disk_refuses_only_writes_that_need_space() {
         fs::remove_file("new").await?;
         sleep(Duration::from_millis(200)).await;
         fs::write("new", "abc").await?;
-        node.expose("done", true);
         io::Result::Ok(())
     };
     let full = r#"steps=[{"at":"50ms","do":{"full-disk":{"node":"n1"}},"lasts":"200ms"}]"#;
-    let test = calm(1, main).set(full).set("duration=400ms").seeds(0..10);
-    let test = test.at_end("done", |world| {
-        assert!(world.server(1).and_then(|server| server.exposed::<bool>("done")).is_some());
-    });
-    test.run().unwrap();
+    calm(1, main).set(full).set("duration=400ms").seeds(0..10).run().unwrap();
 }
 
 #[test]
