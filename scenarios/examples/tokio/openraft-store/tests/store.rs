@@ -1,8 +1,6 @@
 //! The store survives random faults. Without one of its three precautions, the same faults reveal
 //! a bug of `openraft` 0.9.26.
 
-use std::ops::Range;
-
 use partitura_tokio::{Cluster, Process, TestError};
 
 partitura_tokio::deterministic!();
@@ -16,19 +14,26 @@ fn the_store_is_clean() -> Result<(), TestError> {
     cluster().run()
 }
 
-/// Without its precaution, the store fails in this seed: see the next test.
-const DEPOSED_SEEDS: Range<u64> = 3_514..3_515;
+/// Without its precaution, the store fails in this run: see the next test. A seed draws its faults
+/// from the kinds, so they are part of the run.
+fn deposed_leader() -> Cluster<Process> {
+    let kinds = r#"chaos.kinds=[
+        "partition", "crash", "crash-in-step", "torn-write", "pause", "slow-disk", "delay", "loss",
+        "duplicate"
+    ]"#;
+    cluster().set(kinds).seeds(3_514..3_515)
+}
 
 #[test]
 fn the_store_survives_a_deposed_leader_that_sends_a_snapshot() -> Result<(), TestError> {
-    cluster().seeds(DEPOSED_SEEDS).run()
+    deposed_leader().run()
 }
 
 /// A replication task ends when it sees a higher vote. If the leader, behind a slow disk, sends it
 /// a snapshot before it reads that news, it stops. About one seed in a thousand shows this.
 #[test]
 fn known_failure_a_deposed_leader_stops_when_it_sends_a_snapshot() {
-    let result = cluster().mutant("higher-vote-ends-replication").seeds(DEPOSED_SEEDS).run();
+    let result = deposed_leader().mutant("higher-vote-ends-replication").run();
     let error = result.expect_err("the bug must be found");
     println!("{error}");
     assert!(error.to_string().contains("replication channel closed"), "{error}");
