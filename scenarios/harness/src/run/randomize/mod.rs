@@ -113,6 +113,7 @@ fn draw(request: Request<'_>, strict: Option<&'static Strict>) -> Result<Randomi
         // The protocol can tell its recovery time only from settings that it has read.
         let drawn = scenario.clone().with_values(&draw.changes)?;
         let no_progress = draw.recovery(&drawn, &prepare(&drawn, system, mutant)?);
+        draw.check_slowness()?;
         let changes = std::mem::take(&mut draw.changes);
         let scenario = scenario.clone().with_values(&changes)?;
         let mut prepared = prepare(&scenario, system, mutant)?;

@@ -69,10 +69,12 @@ impl Draw<'_> {
             if afterwards.message != self.scenario.file.network.delay {
                 self.change("network.delay", json!(afterwards.message));
             }
+            self.kinds.push("delay");
             faults.push(json!({ "delay": { "takes": slowest.message } }));
         }
         if slowest.sync != afterwards.sync {
             self.undo("disk.sync");
+            self.kinds.push("slow-disk");
             faults.push(json!({ "slow-disk": { "node": "all nodes", "takes": slowest.sync } }));
         }
         let lasts = self.times.until;
@@ -99,8 +101,8 @@ impl Draw<'_> {
         let within = need.max(rest);
         self.change("chaos.within", json!(within));
         let quiet_end = self.scenario.value()["systems"][0]["config"][QUIET_END].as_str();
-        let afterwards = quiet_end.and_then(|text| text.parse().ok()).unwrap_or(AFTERWARDS);
-        self.stretch_run(until + within + afterwards);
+        let quiet = quiet_end.and_then(|text| text.parse().ok()).unwrap_or(Duration::ZERO);
+        self.stretch_run(until + within + quiet + AFTERWARDS);
         self.stretch_workloads(drawn, within);
     }
 

@@ -7,6 +7,7 @@ use sim_engine::Strict;
 
 use super::Draw;
 use crate::check::Scenario;
+use crate::document::Problem;
 use crate::run::protocol::Entry;
 
 /// One seed of so many is strict.
@@ -52,6 +53,16 @@ impl Draw<'_> {
     /// file could then contain others.
     pub(super) fn is_restricted(&self) -> bool {
         self.strict.is_some_and(|strict| strict.faults.is_some())
+    }
+
+    /// Delays beyond the timeouts are a fault, which the recovery adds. It must be an allowed one.
+    pub(super) fn check_slowness(&mut self) -> Result<(), Problem> {
+        let kinds = std::mem::take(&mut self.kinds);
+        let are_allowed = kinds.iter().all(|kind| self.survives.contains(kind));
+        if self.is_restricted() && !are_allowed {
+            return Err(Problem::new("these settings do not promise everything"));
+        }
+        Ok(())
     }
 
     /// True if only `chaos` may inject faults, so that its limits hold.
