@@ -8,7 +8,7 @@ use crate::protocol::invariants::{
     Bits, Delivery, Invariant, Look, Moment, Reads, Violation, known, there_is,
 };
 use crate::protocol::node::{History, Meaning, Node, NodeList, OperationRecord};
-use crate::time::Instant;
+use crate::time::{Duration, Instant};
 use crate::trace::{EventKind, InvariantResult, ViolationRecord};
 
 /// The maximum number of invariants of a run.
@@ -93,6 +93,11 @@ impl<N: Node> InvariantChecks<N> {
 
     pub(super) fn is_empty(&self) -> bool {
         self.invariants.is_empty()
+    }
+
+    /// The longest time by which an invariant extends the recovery.
+    pub(super) fn extension(&self) -> Option<Duration> {
+        self.invariants.iter().filter_map(|invariant| invariant.extension()).max()
     }
 
     #[inline]

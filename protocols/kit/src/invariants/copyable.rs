@@ -1,7 +1,8 @@
 //! Invariants that can be copied in the middle of a run, so that `explore` can share its beginning.
 
 use sim_engine::{
-    Delivery, End, Instant, Invariant, Look, Meaning, Node, NodeId, Reads, Recovery, Violation,
+    Delivery, Duration, End, Instant, Invariant, Look, Meaning, Node, NodeId, Reads, Recovery,
+    Violation,
 };
 
 /// Boxes an invariant, and implements [`Invariant::duplicate`] with its `Clone`.
@@ -56,6 +57,10 @@ impl<N: Node, I: Invariant<N> + Clone + 'static> Invariant<N> for Copyable<I> {
 
     fn at_end(&mut self, end: &End<'_, N>) -> Result<(), Violation> {
         self.0.at_end(end)
+    }
+
+    fn extension(&self) -> Option<Duration> {
+        self.0.extension()
     }
 
     fn is_undecided(&self) -> bool {

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use protocols_kit::{RecoveryWatch, Role, liveness, safety};
 use sim_engine::{
-    Duration, End, EventId, History, Instant, Invariant, InvariantInfo, Look, Reads, Recovery,
-    Role as _, Violation,
+    Duration, End, EventId, History, Instant, Invariant, InvariantInfo, Look, Phase, Reads,
+    Recovery, Role as _, Violation,
 };
 
 use super::host::{Config, HostNode, in_one_line, server_id};
@@ -75,8 +75,8 @@ struct Asserted {
     check: Check,
     watch: RecoveryWatch,
     exercised: u64,
-    /// If it has failed while clients were at work: the earliest end that judges it again.
-    second_try: Option<Instant>,
+    /// If it has failed while clients were at work: the time until it is judged again.
+    second_try: Option<Duration>,
 }
 
 impl fmt::Debug for Asserted {
@@ -127,6 +127,10 @@ impl Invariant<HostNode> for Asserted {
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, HostNode>) -> Result<(), Violation> {
+        let is_second_try = self.second_try.is_some();
+        if recovery.phase != Phase::Changed {
+            self.second_try = None;
+        }
         if self.when != When::AfterFaults || !self.watch.is_due_unless(recovery, remaining_fault) {
             return Ok(());
         }
@@ -137,13 +141,18 @@ impl Invariant<HostNode> for Asserted {
         // Correct servers differ while an operation is on its way to some of them.
         if let Some(quiet) = config.quiet_end
             && result.is_err()
+            && !is_second_try
             && is_busy(recovery.history, recovery.at, quiet)
         {
             self.exercised -= 1;
-            self.second_try = Some(recovery.at + quiet);
+            self.second_try = Some(quiet);
             return Ok(());
         }
         result
+    }
+
+    fn extension(&self) -> Option<Duration> {
+        self.second_try
     }
 
     fn suspension_reason(&self) -> Option<&str> {
@@ -152,9 +161,7 @@ impl Invariant<HostNode> for Asserted {
 
     fn at_end(&mut self, end: &End<'_, HostNode>) -> Result<(), Violation> {
         let config = end.config();
-        // Only the minimizer cuts a run shorter than that.
-        let is_retried = self.second_try.is_some_and(|earliest| earliest <= end.at);
-        if self.when != When::AtEnd && !is_retried {
+        if self.when != When::AtEnd {
             return Ok(());
         }
         let moment =

@@ -10,6 +10,9 @@ use crate::file::QUIET_END;
 /// The time in which servers must finish the work that the last operations have caused.
 const QUIET: Duration = Duration::secs(1);
 
+/// The time between the second check and the earliest end of the run.
+const AFTERWARDS: Duration = Duration::millis(1);
+
 /// Refuses a fault that the servers could not notice, since a test would pass it untested.
 pub(super) fn check_observable(scenario: &Scenario, guest: &Guest) -> Result<(), Problem> {
     let drawn = scenario.file.chaos.iter().flat_map(|chaos| &chaos.kinds).map(String::as_str);
@@ -40,7 +43,7 @@ pub(super) fn with_quiet_end(scenario: Scenario) -> Result<Scenario, Problem> {
     let mut changes = vec![
         format!("chaos.from={}", times.from.exact()),
         format!("chaos.until={}", times.until.exact()),
-        format!("duration={}", file.duration.max(check + QUIET).exact()),
+        format!("duration={}", file.duration.max(check + QUIET + AFTERWARDS).exact()),
         format!("systems.0.config.{QUIET_END}={}", QUIET.exact()),
     ];
     for (index, workload) in file.workload.iter().enumerate() {

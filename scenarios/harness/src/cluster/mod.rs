@@ -173,8 +173,7 @@ impl<S: Server> Cluster<S> {
     /// due in no run.
     ///
     /// The clients stop at that time, but their last operations can still be under way. If `check`
-    /// fails then, it is called again at the end of the run, at least a second later, and only
-    /// that call counts.
+    /// fails then, it is called again a second later, and only that call counts.
     pub fn after_faults(
         mut self,
         name: &'static str,

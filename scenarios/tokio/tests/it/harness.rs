@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::process::Command;
+use std::time::Duration;
 
 use partitura_tokio::{Call, Cluster, Draw, Method, Node, Process, Reply, TestError};
 
@@ -143,7 +144,7 @@ fn a_failure_file_is_a_regression_test() -> Result<(), TestError> {
 async fn gossiper(node: Node, gossips: bool) {
     const HIGHEST: Method<u64, ()> = Method::new("highest");
     let mut highest = 0;
-    let mut ticks = tokio::time::interval(std::time::Duration::from_millis(200));
+    let mut ticks = tokio::time::interval(Duration::from_millis(200));
     loop {
         node.expose("highest", highest);
         tokio::select! {
@@ -182,4 +183,44 @@ fn a_check_after_the_faults_waits_for_the_clients_to_stop() {
         let error = failure(converging(false).randomize().seeds(seed..seed + 1).run());
         assert!(error.contains("`servers-agree`"), "{error}");
     }
+}
+
+/// A server that gets ready before the second check at 3 s, or long after it.
+fn getting_ready(is_slow: bool) -> Cluster<Process> {
+    let server = move |node: Node| async move {
+        let ready = Duration::from_millis(if is_slow { 5_000 } else { 2_500 });
+        let work = async {
+            tokio::time::sleep(ready).await;
+            node.expose("ready", true);
+        };
+        let service = async {
+            loop {
+                let request = node.request().await;
+                node.reply(request, Reply::Done);
+            }
+        };
+        tokio::join!(work, service);
+    };
+    let test = partitura_tokio::cluster(1, server).operation("ping", |_| "");
+    let test = test.after_faults("ready", |world| {
+        let ready = world.server(1).and_then(|server| server.exposed::<bool>("ready"));
+        assert!(ready.is_some(), "the server is not ready");
+    });
+    let test =
+        test.set(r#"chaos.kinds=["duplicate"]"#).set("chaos.until=1s").set("chaos.within=1s");
+    test.set("duration=20s").seeds(0..3).out(folder())
+}
+
+#[test]
+fn the_second_check_comes_a_second_later_however_long_the_run_is() {
+    getting_ready(false).run().unwrap();
+    let error = failure(getting_ready(true).run());
+    assert!(error.contains("`ready` is violated"), "{error}");
+}
+
+#[test]
+fn a_fault_before_the_second_check_leaves_it_unjudged() {
+    let crash = r#"steps=[{"at": "2200ms", "lasts": "10ms", "do": {"crash": {"node": "n1"}}}]"#;
+    let result = getting_ready(false).set(crash).run();
+    assert!(matches!(result, Err(TestError::Undecided { .. })), "{result:?}");
 }

@@ -54,6 +54,8 @@ pub(super) struct Plan<A> {
     late: LateMessages,
     /// The recovery window, if faults have ended.
     pub(super) recovery: Option<Window>,
+    /// True if the window lasts only for the invariants that have extended it.
+    is_extended: bool,
     /// The limits of the steps that were executed.
     pub(super) timer_limits: Vec<TimerLimit>,
 }
@@ -72,6 +74,7 @@ impl<A> Plan<A> {
             lasting: Lasting::default(),
             late: LateMessages::default(),
             recovery: None,
+            is_extended: false,
             timer_limits: Vec::new(),
             steps,
         }

@@ -91,6 +91,7 @@ impl<N: Node> Simulation<N> {
     fn start_recovery_window(&mut self, window: Window) {
         let until = window.until;
         self.plan.recovery = Some(window);
+        self.plan.is_extended = false;
         self.schedule_deadline(until);
         self.check_recovery(Phase::Begins);
     }
@@ -105,9 +106,18 @@ impl<N: Node> Simulation<N> {
 
     /// Ends the recovery window, unless another recovery has begun since.
     pub(super) fn end_recovery_window(&mut self) {
-        if self.plan.recovery.as_ref().is_some_and(|window| window.until == self.now) {
-            self.check_recovery(Phase::Ends);
-            self.plan.recovery = None;
+        if self.plan.recovery.as_ref().is_none_or(|window| window.until != self.now) {
+            return;
+        }
+        self.check_recovery(Phase::Ends);
+        let ended = self.plan.recovery.take();
+        if !self.plan.is_extended
+            && let Some(extension) = self.invariants.extension()
+        {
+            let until = self.now + extension;
+            self.plan.recovery = ended.map(|window| Window { until, ..window });
+            self.plan.is_extended = true;
+            self.schedule_deadline(until);
         }
     }
 
@@ -132,7 +142,13 @@ impl<N: Node> Simulation<N> {
             config: &self.config,
         };
         let now = (self.now, event);
-        let violated = self.invariants.check_all(now, |invariant| invariant.recovery(&recovery));
+        let is_extended = self.plan.is_extended;
+        let violated = self.invariants.check_all(now, |invariant| {
+            if is_extended && invariant.extension().is_none() {
+                return Ok(());
+            }
+            invariant.recovery(&recovery)
+        });
         for index in violated {
             self.record_violation(None, Some(event), index);
         }

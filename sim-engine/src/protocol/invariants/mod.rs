@@ -29,7 +29,7 @@ use std::fmt::Debug;
 
 use crate::id::{EventId, NodeId};
 use crate::protocol::node::{Durable, History, Meaning, Node, NodeList, Observable, Released};
-use crate::time::Instant;
+use crate::time::{Duration, Instant};
 
 /// An invariant of a protocol, checked while the run goes on.
 ///
@@ -73,6 +73,13 @@ pub trait Invariant<N: Node>: Debug {
     /// judged here, and only if the remaining faults are within what the protocol tolerates.
     fn recovery(&mut self, _recovery: &Recovery<'_, N>) -> Result<(), Violation> {
         Ok(())
+    }
+
+    /// Returns the time by which this invariant extends the recovery that has just ended. It alone
+    /// is then told of the faults in that time, and of the new end. A recovery is extended once,
+    /// and not by the invariants of an embedded protocol.
+    fn extension(&self) -> Option<Duration> {
+        None
     }
 
     /// Returns the reason why the invariant is suspended: the faults exceed what the protocol
