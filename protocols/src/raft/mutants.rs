@@ -90,6 +90,8 @@ pub(super) const HEARS_CANDIDATES: Mutant = Mutant("hears-candidates");
 pub(super) const ALWAYS_UNHEALTHY: Mutant = Mutant("always-unhealthy");
 /// A leader that has restarted refuses all commands.
 pub(super) const REFUSES_AFTER_RESTART: Mutant = Mutant("refuses-after-restart");
+/// A leader takes the command to demote a voter for one to remove it.
+pub(super) const DEMOTE_REMOVES: Mutant = Mutant("demote-removes");
 
 /// All mutants.
 pub(super) const ALL: &[MutantInfo] = &[
@@ -281,5 +283,10 @@ pub(super) const ALL: &[MutantInfo] = &[
         REFUSES_AFTER_RESTART,
         "a leader that has restarted refuses all commands",
         &["operations-succeed"],
+    ),
+    bug(
+        DEMOTE_REMOVES,
+        "a leader removes a voter that it should demote",
+        &["commands-take-effect"],
     ),
 ];

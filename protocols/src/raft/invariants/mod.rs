@@ -4,6 +4,7 @@
 //! does not grow with the run.
 
 mod chance;
+mod commands;
 mod commits;
 mod conditions;
 pub(crate) mod contacts;
@@ -24,6 +25,7 @@ mod timing;
 pub(crate) use timing::Timing;
 
 use chance::UnlessUnlucky;
+use commands::CommandsTakeEffect;
 use commits::{CurrentTermCommit, Durability, ExactlyOnce};
 use elections::{VoteGranting, VoteUniqueness};
 use history::LinearizableLog;
@@ -138,12 +140,13 @@ pub(super) const INFO: &[InvariantInfo] = &[
     OPERATIONS_SUCCEED,
     LeaderIsKept::INFO,
     RefusalsHaveCause::INFO,
+    CommandsTakeEffect::INFO,
     LINEARIZABILITY,
 ];
 
 type Constructor = fn() -> Box<dyn Invariant<RaftNode>>;
 
-/// The invariants of one Raft group: all but linearizability.
+/// The invariants of one Raft group: all but those of commands and of the whole history.
 pub(crate) const OF_GROUP: &[Constructor] = &[
     copyable_fact::<_, ElectionSafety>,
     with_default::<LeaderAppendOnly>,
@@ -173,6 +176,7 @@ pub(crate) const OF_GROUP: &[Constructor] = &[
 /// Creates all invariants for a run.
 pub(super) fn all() -> Vec<Box<dyn Invariant<RaftNode>>> {
     let mut all: Vec<_> = OF_GROUP.iter().map(|create| create()).collect();
+    all.push(with_default::<CommandsTakeEffect>());
     all.push(with_default::<LinearizableLog>());
     all
 }

@@ -10,7 +10,8 @@ use crate::raft::admin::Admin;
 use crate::raft::config::Profile;
 use crate::raft::facts::{Fact, StepDown, Upkeep};
 use crate::raft::mutants::{
-    CONFIG_NO_NOOP, JOINT_ONE_MAJORITY, OBSOLETE_MEMBERS, OVERLAPPING_CHANGES, SWITCH_IN_ONE_STEP,
+    CONFIG_NO_NOOP, DEMOTE_REMOVES, JOINT_ONE_MAJORITY, OBSOLETE_MEMBERS, OVERLAPPING_CHANGES,
+    SWITCH_IN_ONE_STEP,
 };
 use crate::raft::roles::RaftRole;
 use crate::raft::state::{Change, Durable, Entry, Membership, Payload};
@@ -190,6 +191,10 @@ impl Server {
             // With one voter more or less, any old and new majority overlap (dissertation §4.1).
             Admin::AddVoter { server } | Admin::Promote { server } => {
                 let change = Change::AddVoter(find(server)?);
+                self.propose(cx, |now| now.changed(change), out)
+            }
+            Admin::Demote { server } if cx.mutant(DEMOTE_REMOVES) => {
+                let change = Change::Remove(find(server)?);
                 self.propose(cx, |now| now.changed(change), out)
             }
             // A learner catches up without counting in any majority (dissertation §4.2.1).

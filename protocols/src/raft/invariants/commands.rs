@@ -1,0 +1,211 @@
+//! The commands of an administrator: a leader does what they say, or has a cause to refuse them.
+
+use std::sync::Arc;
+
+use sim_engine::{Instant, Invariant, InvariantInfo, Look, Moment, NodeId, Violation};
+
+use super::{entry_mut, server};
+use crate::kit::safety;
+use crate::raft::RaftNode;
+use crate::raft::admin::Admin;
+use crate::raft::server::{Role, Server};
+use crate::raft::state::Membership;
+
+/// What a server is in a configuration, once a joint one is left.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Place {
+    Voter,
+    Learner,
+    Outside,
+}
+
+impl Place {
+    fn of(id: NodeId, members: &Membership) -> Self {
+        if let Ok(left) = members.left() {
+            return Self::of(id, &left);
+        }
+        if members.is_voter(id) {
+            Self::Voter
+        } else if members.is_member(id) {
+            Self::Learner
+        } else {
+            Self::Outside
+        }
+    }
+}
+
+/// A command to change the members, at the leader that has received it.
+struct Request<'a> {
+    command: &'a Admin,
+    before: &'a Membership,
+    /// The servers that the command names, with their new places. A later one takes precedence.
+    moves: Vec<(NodeId, Place)>,
+}
+
+impl<'a> Request<'a> {
+    /// `None` if the command changes no members, or names something that is no server.
+    fn read(command: &'a Admin, before: &'a Membership, look: &Look<'_, RaftNode>) -> Option<Self> {
+        let named: Vec<(&String, Place)> = match command {
+            Admin::AddVoter { server } | Admin::Promote { server } => vec![(server, Place::Voter)],
+            Admin::AddLearner { server } | Admin::Demote { server } => {
+                vec![(server, Place::Learner)]
+            }
+            Admin::Remove { server } => vec![(server, Place::Outside)],
+            Admin::Join { add, learn, remove, .. } => {
+                let voters = add.iter().map(|name| (name, Place::Voter));
+                let learners = learn.iter().map(|name| (name, Place::Learner));
+                let removed = remove.iter().map(|name| (name, Place::Outside));
+                voters.chain(learners).chain(removed).collect()
+            }
+            Admin::Leave {} => Vec::new(),
+            Admin::Transfer { .. } | Admin::Snapshot {} => return None,
+        };
+        let mut moves = Vec::new();
+        for (name, place) in named {
+            moves.push((find_server(name, look)?, place));
+        }
+        Some(Self { command, before, moves })
+    }
+
+    fn wanted(&self, id: NodeId) -> Place {
+        let moved = self.moves.iter().rfind(|(moved, _)| *moved == id);
+        moved.map_or_else(|| Place::of(id, self.before), |(_, place)| *place)
+    }
+
+    fn is_met_by(&self, members: &Membership, look: &Look<'_, RaftNode>) -> bool {
+        look.node_list().ids().all(|id| Place::of(id, members) == self.wanted(id))
+    }
+
+    /// True if the rules of Raft allow the change (dissertation 4.1 and 4.3).
+    fn is_valid(&self, look: &Look<'_, RaftNode>) -> bool {
+        if matches!(self.command, Admin::Leave {}) {
+            return self.before.is_joint();
+        }
+        let keeps_voter = look.node_list().ids().any(|id| self.wanted(id) == Place::Voter);
+        keeps_voter && !self.before.is_joint() && !self.is_met_by(self.before, look)
+    }
+
+    /// True if the etcd server has this change, whatever the health of its members.
+    fn is_offered_by_etcd(&self) -> bool {
+        let place = self.moves.first().map(|(id, _)| Place::of(*id, self.before));
+        match self.command {
+            Admin::AddVoter { .. } => place == Some(Place::Outside),
+            Admin::AddLearner { .. } => {
+                place == Some(Place::Outside) && self.before.learners().is_empty()
+            }
+            Admin::Promote { .. } => place == Some(Place::Learner),
+            Admin::Remove { .. } => place != Some(Place::Outside),
+            _ => false,
+        }
+    }
+
+    /// True if the etcd server may refuse the change because of the state of a member.
+    fn depends_on_health(&self, look: &Look<'_, RaftNode>) -> bool {
+        look.config().strict_reconfig_check
+            || self.before.is_forced()
+            || matches!(self.command, Admin::Promote { .. })
+    }
+}
+
+fn find_server(name: &str, look: &Look<'_, RaftNode>) -> Option<NodeId> {
+    let node_list = look.node_list();
+    node_list.find(name).filter(|id| node_list.node_spec(*id).role.is_server())
+}
+
+/// Compares the log of a leader before and after the step in which it gets a command.
+#[derive(Clone, Debug, Default)]
+pub(super) struct CommandsTakeEffect {
+    /// The commands that no step has followed yet.
+    orders: Vec<Order>,
+    /// The latest configuration in the log of each server.
+    latest: Vec<Option<Arc<Membership>>>,
+    exercised: u64,
+}
+
+#[derive(Clone, Debug)]
+struct Order {
+    at: Instant,
+    node: NodeId,
+    command: Admin,
+}
+
+impl CommandsTakeEffect {
+    pub(super) const INFO: InvariantInfo = safety(
+        "commands-take-effect",
+        "commands take effect",
+        "a leader changes the members or begins a transfer as a command says, and refuses one only \
+         for a cause",
+    );
+
+    /// The command that this step has processed. A stalled server processes it later, unjudged.
+    fn take_order(&mut self, look: &Look<'_, RaftNode>) -> Option<Admin> {
+        let position = self.orders.iter().position(|order| order.node == look.node)?;
+        let order = self.orders.swap_remove(position);
+        let is_immediate = look.moment == Moment::Step
+            && look.at == order.at
+            && !look.machine(look.node).was_stalled(look.at);
+        is_immediate.then_some(order.command)
+    }
+}
+
+/// Describes what is wrong with the leader's answer to a command, if anything.
+fn find_fault(
+    command: &Admin,
+    before: &Arc<Membership>,
+    leader: &Server,
+    look: &Look<'_, RaftNode>,
+) -> Option<String> {
+    let name = look.node_list().name(look.node);
+    let refusal = || format!("{name} leads and has no cause to refuse `{command}`, but did");
+    if let Admin::Transfer { to } = command {
+        let target = find_server(to, look)?;
+        let is_possible = target != leader.id && leader.members.is_voter(target);
+        return (is_possible && !leader.is_transferring()).then(refusal);
+    }
+    let request = Request::read(command, before, look)?;
+    let is_etcd = look.config().etcd_server;
+    let is_allowed = !is_etcd || request.is_offered_by_etcd();
+    let (index, after) = leader.configs.latest();
+    if Arc::ptr_eq(before, after) {
+        let is_settled =
+            *index <= leader.commit && leader.durable.is_of_current_term(leader.commit);
+        let may_refuse = is_etcd && request.depends_on_health(look);
+        return (is_settled && is_allowed && !may_refuse && request.is_valid(look)).then(refusal);
+    }
+    if is_allowed && request.is_met_by(after, look) {
+        return None;
+    }
+    Some(format!("{name} must not answer `{command}` with a change from {before} to {after}"))
+}
+
+impl Invariant<RaftNode> for CommandsTakeEffect {
+    fn name(&self) -> &'static str {
+        Self::INFO.name
+    }
+
+    fn commanded(&mut self, at: Instant, node: NodeId, command: &Admin) {
+        self.orders.retain(|order| order.node != node);
+        self.orders.push(Order { at, node, command: command.clone() });
+    }
+
+    fn look(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
+        let command = self.take_order(look);
+        let Some(server) = server(look, look.node) else { return Ok(()) };
+        let known = entry_mut(&mut self.latest, look.node);
+        if let (Some(command), Some(before), Role::Leader(_)) = (command, &*known, &server.role) {
+            self.exercised += 1;
+            if let Some(why) = find_fault(&command, before, server, look) {
+                return Err(Violation::new(why, [look.event]));
+            }
+        }
+        let (_, latest) = server.configs.latest();
+        if !known.as_ref().is_some_and(|known| Arc::ptr_eq(known, latest)) {
+            *known = Some(Arc::clone(latest));
+        }
+        Ok(())
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
+    }
+}
