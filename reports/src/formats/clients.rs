@@ -89,7 +89,7 @@ fn causes(report: &Report, explained: &Explained) -> Vec<Cause> {
     let told = shares.into_iter().map(|share| Cause {
         length: words::length(share.nanos),
         clause: share.reason.clause.clone(),
-        setting: share.reason.setting.clone(),
+        setting: share.reason.setting_text(),
     });
     let others = (rest >= VISIBLE.as_nanos()).then(|| Cause {
         length: words::length(rest),

@@ -201,7 +201,7 @@ fn outage(report: &Report, explained: &Explained) -> Outage {
         kind: share.reason.kind.word(),
         length_ms: Millis::from(sim_engine::Duration::nanos(share.nanos)),
         why: share.reason.clause.clone(),
-        setting: share.reason.setting.clone(),
+        setting: share.reason.setting_text(),
     });
     let outage = &explained.outage;
     Outage {

@@ -69,7 +69,7 @@ pub fn outage_reasons(report: &Report, after: Instant) -> BTreeMap<String, Vec<O
         caption: share.reason.caption.clone(),
         subject: share.reason.subject(),
         fault: share.reason.fault.clone(),
-        setting: share.reason.setting.clone(),
+        setting: share.reason.setting_text(),
         option: share.reason.option().map(str::to_owned),
     };
     let name = |all: &Explained| report.trace.node_list.name(all.outage.client).to_owned();
@@ -97,7 +97,7 @@ pub fn named_waits(report: &Report) -> Vec<NamedWait> {
     for Explained { outage, parts } in outages::of(report) {
         let mut lengths: BTreeMap<String, u64> = BTreeMap::new();
         for part in parts.into_iter().filter(|part| part.reason.kind == Kind::Wait) {
-            if let Some(setting) = part.reason.setting
+            if let Some(setting) = part.reason.setting_text()
                 && outage.length() >= PROMPT
             {
                 *lengths.entry(setting).or_default() += part.span.nanos();

@@ -30,7 +30,7 @@ pub(super) struct Settings(BTreeSet<String>);
 impl Settings {
     pub(super) fn of_outages(scene: &Scene<'_>) -> Self {
         let parts = scene.outages().iter().flat_map(|outage| &outage.parts);
-        Self(parts.filter_map(|part| part.reason.setting.clone()).collect())
+        Self(parts.filter_map(|part| part.reason.setting_text()).collect())
     }
 
     /// Names those of the timeouts that have led to a fact, unless they are named already.

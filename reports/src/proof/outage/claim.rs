@@ -181,7 +181,7 @@ fn waits(explained: &Explained, node_list: &NodeList<()>) -> Vec<Wait> {
         shares.truncate(SENTENCES_MAX - 1);
     }
     let named = shares.iter().zip(HUES).map(|(share, hue)| {
-        let Reason { kind, clause, fault, setting, .. } = share.reason;
+        let Reason { kind, clause, fault, .. } = share.reason;
         let is_fault = *kind == Kind::Fault;
         let nodes = share.reason.nodes(node_list);
         let lists_all = matches!(fault, Some(FaultView::Partition { .. })) && nodes.is_empty();
@@ -190,7 +190,7 @@ fn waits(explained: &Explained, node_list: &NodeList<()>) -> Vec<Wait> {
             clause: if lists_all { PARTITIONED.into() } else { clause.clone() },
             nodes,
             waiter: share.reason.subject().filter(|_| !is_fault),
-            setting: setting.clone(),
+            setting: share.reason.setting_text(),
             ink: if is_fault { Token::Fault } else { Token::Epoch(hue) },
             tint: if is_fault { Token::FaultTint } else { Token::Tint(hue) },
         }

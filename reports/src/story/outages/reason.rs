@@ -15,8 +15,24 @@ pub(crate) struct Reason {
     pub(crate) caption: Option<(NodeId, Caption)>,
     /// The fault that the clause describes, if that has no caption.
     pub(crate) fault: Option<FaultView>,
-    /// The name of a setting and its value; for a rule, possibly several of them.
-    pub(crate) setting: Option<String>,
+    pub(crate) setting: Option<Setting>,
+}
+
+/// The setting behind a reason; for a rule, possibly several of them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Setting {
+    /// The name of the first.
+    name: String,
+    /// All names with their values.
+    pub(crate) text: String,
+}
+
+impl Setting {
+    /// A protocol declares the settings of a rule as the text of a configuration file.
+    pub(super) fn of_rule(text: &str) -> Self {
+        let name = text.split([' ', '=']).next().unwrap_or(text);
+        Self { name: name.to_owned(), text: text.to_owned() }
+    }
 }
 
 /// Reasons that read the same are one, whichever node has declared them.
@@ -88,8 +104,12 @@ impl Reason {
 
     pub(super) fn declared(scene: &Scene<'_>, node: NodeId, wait: &Wait) -> Self {
         let kind = if wait.kind == WaitKind::Lack { Kind::Blocked } else { Kind::Wait };
+        let setting = |(name, value): &(&str, String)| Setting {
+            name: (*name).to_owned(),
+            text: format!("{name} {value}"),
+        };
         Self {
-            setting: wait.setting.as_ref().map(|(name, value)| format!("{name} {value}")),
+            setting: wait.setting.as_ref().map(setting),
             ..Self::captioned(scene, kind, node, wait.what.clone())
         }
     }
@@ -124,6 +144,11 @@ impl Reason {
 
     /// The name of its first setting.
     pub(crate) fn option(&self) -> Option<&str> {
-        self.setting.as_deref()?.split([' ', '=']).next()
+        self.setting.as_ref().map(|setting| setting.name.as_str())
+    }
+
+    /// Its settings with their values.
+    pub(crate) fn setting_text(&self) -> Option<String> {
+        self.setting.as_ref().map(|setting| setting.text.clone())
     }
 }

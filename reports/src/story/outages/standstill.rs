@@ -5,6 +5,7 @@ use sim_engine::{Caption, Detail, Ending, EventKind, Instant, Meaning, NodeId, T
 use super::Part;
 use super::faults::{Hindrance, Hop};
 use super::landmarks::{ended_rule, is_open_lack};
+use super::reason::Setting;
 use super::reason::{Kind, Reason};
 use super::walk::Walk;
 use crate::sort::Sort;
@@ -98,7 +99,7 @@ fn with_setting_of_rule(scene: &Scene<'_>, lack: Reason, span: Window) -> Reason
         }
     }
     let own = at_named.into_iter().rfind(|it| !it.is_empty() && !elsewhere.contains(it));
-    Reason { setting: own.map(str::to_owned), ..lack }
+    Reason { setting: own.map(Setting::of_rule), ..lack }
 }
 
 /// Gives the time since a step to a reason. If another node has lacked the same first, the time
@@ -317,7 +318,7 @@ impl<'a> Obstacle<'a> {
         match self {
             Self::Lack(node, wait) => Reason::declared(scene, node, wait),
             Self::Rule { rule, setting } => Reason {
-                setting: (!setting.is_empty()).then(|| setting.to_owned()),
+                setting: (!setting.is_empty()).then(|| Setting::of_rule(setting)),
                 ..Reason::new(Kind::Blocked, rule)
             },
         }

@@ -20,7 +20,7 @@ fn split(script: Script, has_ended: bool) -> Vec<String> {
     let parts = explain(&Scene::of(&report), vec![outage]).remove(0).parts;
     assert_eq!(parts.iter().map(|part| part.span.nanos()).sum::<u64>(), 100_000_000);
     let told = parts.into_iter().filter(|part| part.reason.kind != Kind::Work).map(|part| {
-        let setting = part.reason.setting.map(|setting| format!(" [{setting}]"));
+        let setting = part.reason.setting_text().map(|setting| format!(" [{setting}]"));
         let millis = part.span.nanos() / 1_000_000;
         format!("{millis} ms {}{}", part.reason.clause, setting.unwrap_or_default())
     });

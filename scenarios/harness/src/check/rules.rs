@@ -9,8 +9,8 @@ use super::steps::check_step;
 use super::topology::topology;
 use crate::document::{Complaint, Path};
 use crate::file::{
-    ChaosFile, DURATION_MAX, EVENTS_MAX, FAULTS_MAX, FORMAT, KnobsFile, NAME_MAX, STEPS_MAX,
-    SYSTEMS_MAX, ScenarioFile, SpanFile, VARIANTS_MAX, WorkloadFile,
+    ALL_SURVIVED, ChaosFile, DURATION_MAX, EVENTS_MAX, FAULTS_MAX, FORMAT, KnobsFile, NAME_MAX,
+    STEPS_MAX, SYSTEMS_MAX, ScenarioFile, SpanFile, VARIANTS_MAX, WorkloadFile,
 };
 
 pub(super) type Checked = Result<(), Complaint>;
@@ -159,11 +159,13 @@ fn check_chaos(chaos: &ChaosFile, end: Duration, path: &Path) -> Checked {
     let known = ChaosKind::ALL.map(ChaosKind::name);
     for (index, kind) in chaos.kinds.iter().enumerate() {
         let path = path.key("kinds").index(index);
-        if !known.contains(&kind.as_str()) {
-            return Err(Complaint::unknown(&path, "kind of fault", kind, known));
-        }
-        if chaos.kinds[..index].contains(kind) {
+        // The first `all-survived` has been replaced by its kinds.
+        if kind == ALL_SURVIVED || chaos.kinds[..index].contains(kind) {
             return Err(Complaint::new(&path, format!("duplicate kind `{kind}`")));
+        }
+        if !known.contains(&kind.as_str()) {
+            let words = known.into_iter().chain([ALL_SURVIVED]);
+            return Err(Complaint::unknown(&path, "kind of fault", kind, words));
         }
     }
     if let Some(within) = chaos.within {
