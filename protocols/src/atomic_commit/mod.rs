@@ -313,7 +313,7 @@ impl Protocol for TwoPhaseCommit {
         link: &Link,
         disk: DiskSpec,
     ) -> Result<Duration, &'static str> {
-        Ok(invariants::decision_time(config, node_list, link, disk))
+        invariants::recovery_time(config, node_list, link, disk)
     }
 
     fn exemptions(config: &Config, _: &[&str]) -> Vec<Exemption> {
@@ -329,7 +329,7 @@ impl Protocol for ThreePhaseCommit {
     type Node = CommitNode;
 
     const NAME: &'static str = "three-phase-commit";
-    const RELY_ON_DISKS: &'static [&'static str] = &["integrity", "total-balance"];
+    const RELY_ON_DISKS: &'static [&'static str] = &["integrity", "total-balance", "commit-quorum"];
     const TITLE: &'static str = "3PC";
     const ABOUT: &'static str =
         "atomic commit that does not block if every missing reply means a crash";
@@ -375,7 +375,7 @@ impl Protocol for ThreePhaseCommit {
         link: &Link,
         disk: DiskSpec,
     ) -> Result<Duration, &'static str> {
-        Ok(invariants::decision_time(config, node_list, link, disk))
+        invariants::recovery_time(config, node_list, link, disk)
     }
 
     fn exemptions(config: &Config, _: &[&str]) -> Vec<Exemption> {

@@ -56,6 +56,8 @@ pub(super) const TAKEOVER_WITHOUT_SELF: Mutant = Mutant("takeover-without-self")
 pub(super) const IDLE_BACKUP: Mutant = Mutant("idle-backup");
 /// A coordinator sends no inquiries after a pre-commit has timed out.
 pub(super) const ENDLESS_PRE_COMMIT: Mutant = Mutant("endless-pre-commit");
+/// With quorums, a coordinator commits after the first acknowledgement of its pre-commit.
+pub(super) const COMMIT_WITHOUT_QUORUM: Mutant = Mutant("commit-without-quorum");
 
 // The mutants of both protocols.
 const EARLY_YES: MutantInfo = bug(
@@ -85,7 +87,7 @@ const ABSTENTION: MutantInfo = bug(
 const LEAKED_LOCK: MutantInfo = bug(
     KEEPS_LOCKS,
     "a participant keeps its locks after the abort of a prepared transaction",
-    &["operations-succeed", "requests-answered"],
+    &["operations-succeed", "requests-answered", "strict-two-phase-locking"],
 );
 
 /// The mutants of two-phase commit.
@@ -195,5 +197,10 @@ pub(super) const ALL_3: &[MutantInfo] = &[
         ENDLESS_PRE_COMMIT,
         "a coordinator sends no inquiries after a pre-commit has timed out",
         &["decisions-spread"],
+    ),
+    bug(
+        COMMIT_WITHOUT_QUORUM,
+        "with quorums, a coordinator commits after the first acknowledgement of its pre-commit",
+        &["commit-quorum", "agreement"],
     ),
 ];

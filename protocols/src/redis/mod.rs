@@ -305,6 +305,7 @@ impl Protocol for RedisReplication {
         link: &Link,
         disk: DiskSpec,
     ) -> Result<Duration, &'static str> {
+        invariants::service::check_patience(config, node_list, link)?;
         let extremes = Extremes::at_start(config, node_list);
         let need = invariants::time_to_catch_up(&extremes.longest, node_list, link, disk);
         extremes.flapping().map_or(Ok(need), Err)

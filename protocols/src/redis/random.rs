@@ -40,6 +40,7 @@ pub(in crate::redis) const REPLICATION_STRICT: &[Strict] = &[
         "crash-in-step",
         "partition",
         "cut",
+        "delay",
         "loss",
         "pause",
         "slow-disk",

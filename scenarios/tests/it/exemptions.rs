@@ -100,6 +100,20 @@ fn the_violation_of_a_mutant_is_no_known_limit() {
 }
 
 #[test]
+fn an_overruled_promotion_is_no_excuse_once_a_replica_may_be_promoted() {
+    let folder = Folder::new("exemptions-overruled");
+    let mut run = read("tests/testdata/regressions/sentinel-promotion-overruled.json");
+    // A replica that has restarted does not report for how long it has been without its master.
+    let crash = json!({"crash": {"node": "redis4", "of": "process"}});
+    run["steps"].as_array_mut().unwrap().push(json!({"at": "80s", "lasts": "100ms", "do": crash}));
+    run["expect"] = json!({"exemptions": true, "may-violate": ["acknowledged-writes-survive"]});
+    folder.file("s.json", &run.to_string());
+    assert_result(&folder, "s.json --format json", 0, "failed-master-replaced");
+    let words = "s.json --mutant never-retry";
+    assert_result(&folder, words, 1, "`failed-master-replaced` was violated");
+}
+
+#[test]
 fn a_known_limit_does_not_hide_a_later_bug() {
     let folder = Folder::new("exemptions-later");
     let mut run = finding("zookeeper-two-holders");

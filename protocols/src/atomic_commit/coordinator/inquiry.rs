@@ -9,7 +9,7 @@ use super::{ActiveTxn, Coordinator, Phase};
 use crate::atomic_commit::config::{Phases, Variant};
 use crate::atomic_commit::facts::{Fact, Reason};
 use crate::atomic_commit::message::{Message, State};
-use crate::atomic_commit::mutants::{ENDLESS_PRE_COMMIT, IDLE_BACKUP};
+use crate::atomic_commit::mutants::{COMMIT_WITHOUT_QUORUM, ENDLESS_PRE_COMMIT, IDLE_BACKUP};
 use crate::atomic_commit::resolution::{Resolution, pre_decided_state, quorums};
 use crate::atomic_commit::roles::Alarm;
 use crate::atomic_commit::state::{Decision, Plan, Txn};
@@ -131,9 +131,11 @@ impl Coordinator {
                 let all = active.plan.branches.len();
                 let done = all - active.missing.len();
                 let config = cx.config();
+                let needed =
+                    if cx.mutant(COMMIT_WITHOUT_QUORUM) { 1 } else { config.quorums(all).0 };
                 // With a commit quorum pre-committed, too few participants remain for an abort
                 // quorum.
-                let is_quorum = config.variant == Variant::Quorum && done >= config.quorums(all).0;
+                let is_quorum = config.variant == Variant::Quorum && done >= needed;
                 if active.missing.is_empty() || is_quorum {
                     let why = if active.missing.is_empty() {
                         active.commit_reason()

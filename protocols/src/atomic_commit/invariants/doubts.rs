@@ -10,7 +10,7 @@ use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::{Config, Phases, Variant};
 use crate::atomic_commit::facts::{Fact, Source};
 use crate::atomic_commit::message::Message;
-use crate::atomic_commit::participant::Doubt;
+use crate::atomic_commit::participant::{Doubt, Participant};
 use crate::atomic_commit::roles::CommitRole;
 use crate::atomic_commit::state::{Log, Plan, PreDecision, Txn};
 use crate::kit::{Checked, FactInvariant, too_slow};
@@ -38,12 +38,26 @@ impl Invariant<CommitNode> for StrictTwoPhaseLocking {
                 return Err(Violation::new(why, [look.event]));
             }
         }
-        Ok(())
+        check_holders(participant, look)
     }
 
     fn exercised(&self) -> u64 {
         self.exercised
     }
+}
+
+/// A lock ends with its transaction. One that stays is found when another transaction waits for it.
+fn check_holders(participant: &Participant, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
+    for (event, fact) in look.facts() {
+        let Fact::LockWait { key, .. } = fact else { continue };
+        let Some(txn) = participant.locks.of(*key).and_then(|lock| lock.holder) else { continue };
+        if !participant.pending.contains(txn) && !participant.log.doubts.contains(txn) {
+            let name = look.node_list().name(look.node);
+            let why = format!("{name} has finished {txn} but still holds its lock on {key}");
+            return Err(Violation::new(why, [event]));
+        }
+    }
+    Ok(())
 }
 
 /// No participant is in doubt for longer than `doubt_max`. Two-phase commit cannot guarantee this;
@@ -86,7 +100,7 @@ const ROUNDS: u64 = 4;
 
 /// The time after faults in which a participant in doubt gets the decision. Slow messages and disks
 /// make every round of inquiries longer.
-pub(in crate::atomic_commit) fn decision_time(
+pub(super) fn decision_time(
     config: &Config,
     node_list: &NodeList<CommitRole>,
     link: &Link,

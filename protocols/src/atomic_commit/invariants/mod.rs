@@ -1,31 +1,39 @@
 //! The invariants of atomic commit. AC1 to AC5 are the properties in Bernstein, Hadzilacos and
 //! Goodman, chapter 7.
 
+mod aborts;
 mod balance;
+mod deadlocks;
 mod decisions;
 mod doubts;
 mod history;
 mod limits;
 mod progress;
+mod quorum;
+mod refusals;
 mod rejoin;
 mod spreading;
 mod suspicions;
 mod votes;
 
+pub use aborts::AbortValidity;
 pub use balance::TotalBalance;
 pub use decisions::{Agreement, Integrity, NoUnilateralDecision};
-pub(super) use doubts::decision_time;
 pub use doubts::{NonBlocking, StrictTwoPhaseLocking, Termination};
 pub use history::LinearizableTransactions;
-pub use votes::{AbortValidity, CommitValidity};
+pub(super) use progress::recovery_time;
+pub use votes::CommitValidity;
 
 use sim_engine::{Effect, End, EventId, Invariant, InvariantInfo, Look, NodeId};
 
+use self::doubts::decision_time;
 use self::limits::WithLimits;
+use self::quorum::CommitQuorum;
 use self::rejoin::NodesRejoin;
 use self::spreading::DecisionsSpread;
 use super::{CommitNode, Server};
 use crate::atomic_commit::config::Phases;
+use crate::atomic_commit::coordinator::Phase;
 use crate::atomic_commit::facts::Fact;
 use crate::atomic_commit::message::Message;
 use crate::atomic_commit::participant::Participant;
@@ -53,7 +61,8 @@ const COMMIT_VALIDITY: InvariantInfo = safety(
 const ABORT_VALIDITY: InvariantInfo = safety(
     "abort-validity",
     "all yes and no failure means commit",
-    "a coordinator aborts only after a no or a missing vote (AC4)",
+    "a coordinator aborts only after a no, a missing reply or a deadlock, and a no has a cause \
+     (AC4)",
 );
 const TERMINATION: InvariantInfo = liveness(
     "termination",
@@ -91,6 +100,12 @@ const DECISIONS_SPREAD: InvariantInfo = liveness(
     "after faults end, a decision of a participant reaches the coordinator and each participant \
      that can ask for it",
 );
+const COMMIT_QUORUM: InvariantInfo = safety(
+    "commit-quorum",
+    "a commit needs its quorum",
+    "with quorums, a commit needs a pre-committed quorum, and a PRE-COMMIT after an inquiry needs \
+     the replies of a quorum",
+);
 
 /// The invariants of two-phase commit.
 pub(super) const INFO_2: &[InvariantInfo] = &[
@@ -110,9 +125,23 @@ pub(super) const INFO_2: &[InvariantInfo] = &[
     NO_UNILATERAL_DECISION,
 ];
 
-/// The invariants of three-phase commit: all but the last one, since its participants can take over
-/// and decide.
-pub(super) const INFO_3: &[InvariantInfo] = INFO_2.split_at(INFO_2.len() - 1).0;
+/// The invariants of three-phase commit, whose participants can take over and decide.
+pub(super) const INFO_3: &[InvariantInfo] = &[
+    AGREEMENT,
+    INTEGRITY,
+    COMMIT_VALIDITY,
+    ABORT_VALIDITY,
+    TERMINATION,
+    STRICT_TWO_PHASE_LOCKING,
+    TOTAL_BALANCE,
+    NON_BLOCKING,
+    LINEARIZABILITY,
+    NODES_REJOIN,
+    REQUESTS_ANSWERED,
+    OPERATIONS_SUCCEED,
+    DECISIONS_SPREAD,
+    COMMIT_QUORUM,
+];
 
 /// The checkers for a run.
 pub(super) fn of(phases: Phases) -> Vec<Box<dyn Invariant<CommitNode>>> {
@@ -133,9 +162,10 @@ pub(super) fn of(phases: Phases) -> Vec<Box<dyn Invariant<CommitNode>>> {
         copyable(OperationsSucceed::default()),
         copyable(DecisionsSpread::default()),
     ];
-    if phases == Phases::Two {
-        all.push(copyable(NoUnilateralDecision::default()));
-    }
+    all.push(match phases {
+        Phases::Two => copyable(NoUnilateralDecision::default()),
+        Phases::Three => copyable(CommitQuorum::default()),
+    });
     all
 }
 
@@ -165,6 +195,14 @@ fn participant(memory: Option<&CommitNode>) -> Option<&Participant> {
     match memory?.server()? {
         Server::Participant(participant) => Some(participant),
         Server::Coordinator(_) => None,
+    }
+}
+
+/// The phase of a transaction in the memory of a node, if that is a coordinator and knows it.
+fn phase(memory: Option<&CommitNode>, txn: Txn) -> Option<Phase> {
+    match memory?.server()? {
+        Server::Coordinator(coordinator) => Some(coordinator.active.get(txn)?.phase),
+        Server::Participant(_) => None,
     }
 }
 
@@ -209,5 +247,11 @@ impl<T: Default> Table<T> {
             self.0.resize_with(node.index() + 1, Vec::new);
         }
         slot(&mut self.0[node.index()], txn)
+    }
+
+    fn clear(&mut self, node: NodeId) {
+        if let Some(row) = self.0.get_mut(node.index()) {
+            row.clear();
+        }
     }
 }

@@ -1,21 +1,46 @@
 //! When transactions must commit after a recovery.
 
-use sim_engine::{Duration, Ending, Key, NodeId, Operation, OperationRecord, Phase};
+use sim_engine::{
+    DiskSpec, Duration, Ending, Key, Link, NodeId, NodeList, Operation, OperationRecord, Phase,
+};
 
-use super::participant;
-use crate::atomic_commit::config::Phases;
+use super::{decision_time, participant};
+use crate::atomic_commit::config::{Config, Phases};
+use crate::atomic_commit::roles::CommitRole;
 use crate::atomic_commit::{CommitNode, Server};
-use crate::kit::{RecoveringService, impairment, round_trip, servers, too_slow};
+use crate::kit::time_bounds::{Delays, Timeout};
+use crate::kit::{RecoveringService, impairment, round_trip, servers};
 
 type Recovery<'a> = sim_engine::Recovery<'a, CommitNode>;
 
-/// The longest time from the request of a client until all participants have the decision.
-fn transaction_time(recovery: &Recovery<'_>) -> Duration {
-    let rounds = match recovery.config().phases {
+/// The exchanges that must end before a timeout aborts their transaction.
+fn timeouts(config: &Config, delays: Delays) -> Vec<Timeout> {
+    let reason = "a timeout can abort a transaction without any fault";
+    let vote = delays.round_trip();
+    let mut all = vec![Timeout::new("a vote", vote, config.vote_timeout, reason)];
+    if config.phases == Phases::Three {
+        all.push(Timeout::new("a phase", vote.times(2), config.doubt_timeout(), reason));
+    } else if config.cooperative || config.last_agent {
+        // An inquiry aborts a transaction only at a participant that has not voted.
+        all.push(Timeout::new("a vote", vote, config.doubt_timeout(), reason));
+    }
+    let rounds = match config.phases {
         Phases::Two => 2,
         Phases::Three => 3,
     };
-    round_trip(recovery).times(rounds)
+    all.push(Timeout::new("a transaction", vote.times(rounds), config.client_give_up, reason));
+    all
+}
+
+/// See [`Protocol::recovery_time`](sim_engine::Protocol::recovery_time).
+pub(in crate::atomic_commit) fn recovery_time(
+    config: &Config,
+    node_list: &NodeList<CommitRole>,
+    link: &Link,
+    disk: DiskSpec,
+) -> Result<Duration, &'static str> {
+    timeouts(config, Delays::of(link, disk)).into_iter().try_for_each(Timeout::check)?;
+    Ok(decision_time(config, node_list, link, disk))
 }
 
 /// Returns why a timeout can abort a transaction without any fault.
@@ -23,19 +48,7 @@ fn short_timeout(recovery: &Recovery<'_>) -> Option<String> {
     if recovery.usual_link().loss > 0 {
         return Some("the network loses messages at all times".to_owned());
     }
-    let config = recovery.config();
-    let vote = round_trip(recovery);
-    let doubt = match config.phases {
-        // An inquiry aborts a transaction only at a participant that has not voted.
-        Phases::Two if config.cooperative || config.last_agent => {
-            too_slow("a vote", vote, config.doubt_timeout())
-        }
-        Phases::Two => None,
-        Phases::Three => too_slow("a phase", vote.times(2), config.doubt_timeout()),
-    };
-    too_slow("a vote", vote, config.vote_timeout)
-        .or(doubt)
-        .or_else(|| too_slow("a transaction", transaction_time(recovery), config.client_give_up))
+    timeouts(recovery.config(), Delays::usual(recovery)).into_iter().find_map(Timeout::suspension)
 }
 
 /// A participant whose locks are those of a transaction from the time of the faults. `termination`

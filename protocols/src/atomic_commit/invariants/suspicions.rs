@@ -58,6 +58,8 @@ struct Case {
     /// When the coordinator began it, and when the last participant first voted yes.
     began_at: Instant,
     voted_at: Instant,
+    /// When a message last restarted the timer of each participant in doubt.
+    heard_at: VecMap<NodeId, Instant>,
     has_commit: bool,
     limit: Option<&'static str>,
 }
@@ -150,6 +152,10 @@ impl Suspicions {
         if !Self::apply_to(delivery.config()) {
             return;
         }
+        if let Message::PreCommit(plan) | Message::Inquire { plan, leads: true } = delivery.message
+        {
+            self.note_leader(plan.txn, delivery);
+        }
         let (txn, is_pre_commit) = match delivery.message {
             Message::State { txn, .. } => (*txn, false),
             Message::PreAck { txn, done: true, .. } => (*txn, true),
@@ -166,6 +172,19 @@ impl Suspicions {
                 (it.leader, it.participant, it.is_pre_commit)
                     != (delivery.to, delivery.from, is_pre_commit)
             });
+        }
+    }
+
+    /// The message of a leader restarts the timer of a participant in doubt.
+    fn note_leader(&mut self, txn: Txn, delivery: &Delivery<'_, CommitNode>) {
+        let node = delivery.to;
+        let is_in_doubt = log_of(delivery.memory(node)).is_some_and(|log| log.doubts.contains(txn));
+        let machine = delivery.machine(node);
+        let timing = Timing { now: delivery.at, machine, config: delivery.config() };
+        let case = slot(&mut self.cases, txn);
+        // The timer can have fired already, while the report of that waits for the disk.
+        if is_in_doubt && !case.is_overdue(node, timing) {
+            case.heard_at.insert(node, delivery.at);
         }
     }
 
@@ -253,7 +272,7 @@ impl Suspicions {
             Fact::TookOver { txn, .. } => {
                 let case = slot(cases, *txn);
                 case.has_rivals |=
-                    case.has_other_leader(node, started) && case.is_overdue(Timing::of(look));
+                    case.has_other_leader(node, started) && case.is_overdue(node, Timing::of(look));
                 case.leaders.push((node, event));
             }
             Fact::Decided { txn, why, .. } if ignores_silent_nodes(why) => {
@@ -265,9 +284,13 @@ impl Suspicions {
                     case.limit.get_or_insert(SUSPICION);
                 }
             }
-            Fact::Done { txn, by: Source::Timeout(_), .. } => {
+            Fact::Done { txn, decision, by: Source::Timeout(_), .. } => {
                 let case = slot(cases, *txn);
-                case.limit = case.limit.or(case.limit_of_timeout(node, started, Timing::of(look)));
+                // The rule of the variant: a timeout means commit after PRE-COMMIT, else abort.
+                if case.pre_committed.contains(&node) == (*decision == Decision::Commit) {
+                    let limit = case.limit_of_timeout(node, started, Timing::of(look));
+                    case.limit = case.limit.or(limit);
+                }
             }
             _ => {}
         }
@@ -332,8 +355,9 @@ impl Case {
     }
 
     /// Returns `true` if a participant can have waited for `doubt_timeout`.
-    fn is_overdue(&self, timing: Timing<'_>) -> bool {
-        timing.has_waited(self.began_at, timing.config.doubt_timeout())
+    fn is_overdue(&self, node: NodeId, timing: Timing<'_>) -> bool {
+        let since = self.heard_at.get(&node).copied().unwrap_or(self.began_at);
+        timing.has_waited(since, timing.config.doubt_timeout())
     }
 
     /// Returns `true` if a leader that decides now takes a node that is up for crashed, because its
@@ -360,7 +384,8 @@ impl Case {
             return None;
         }
         if timing.config.variant == Variant::Popular && self.voters.contains_key(&node) {
-            return of(self.limit_of_timeout(node, started, timing)?, false);
+            let is_pre_committed = self.pre_committed.contains(&node);
+            return of(self.limit_of_timeout(node, started, timing)?, is_pre_committed);
         }
         if !self.leads(node) {
             return None;
@@ -401,7 +426,7 @@ impl Case {
         let is_withheld = is_up_since(coordinator, began, started)
             && self.decided.contains(&coordinator)
             && !self.told.contains(&node);
-        if is_withheld || self.decided.contains(&node) || !self.is_overdue(timing) {
+        if is_withheld || self.decided.contains(&node) || !self.is_overdue(node, timing) {
             return None;
         }
         Some(if self.has_other_leader(node, started) { SUSPICION } else { OWN_TIMEOUT })

@@ -1,8 +1,8 @@
-//! Invariants about the votes behind a decision.
+//! The votes behind a commit.
 
 use std::sync::Arc;
 
-use sim_engine::{EventId, Instant, Invariant, Look, NodeId, Reads, Violation};
+use sim_engine::{EventId, Invariant, Look, NodeId, Reads, Violation};
 
 use super::{Output, Table, outputs, slot};
 use crate::atomic_commit::CommitNode;
@@ -81,75 +81,6 @@ impl Invariant<CommitNode> for CommitValidity {
                 return Err(Violation::new(why, [*began, event]));
             }
             *ballot = Ballot::AllYes;
-        }
-        Ok(())
-    }
-
-    fn exercised(&self) -> u64 {
-        self.exercised
-    }
-}
-
-/// A coordinator aborts only after a no or a missing vote (AC4: if nothing fails and all vote yes,
-/// it commits).
-#[derive(Clone, Debug, Default)]
-pub struct AbortValidity {
-    began: Vec<(Instant, EventId)>,
-    no: Table<bool>,
-    exercised: u64,
-}
-
-impl Invariant<CommitNode> for AbortValidity {
-    fn name(&self) -> &'static str {
-        "abort-validity"
-    }
-
-    fn reads(&self, _: &Config) -> Reads {
-        Reads::MESSAGES.and(Reads::FACTS)
-    }
-
-    fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
-        for (event, output) in outputs(look) {
-            let (txn, why) = match output {
-                Output::Sent(_, Message::Vote { txn, vote: Vote::No(_) }) => {
-                    *self.no.at(look.node, *txn) = true;
-                    continue;
-                }
-                Output::Emitted(Fact::Began { plan }) => {
-                    *slot(&mut self.began, plan.txn) = (look.at, event);
-                    continue;
-                }
-                Output::Emitted(Fact::Decided { txn, decision: Decision::Abort, why }) => {
-                    (txn, why)
-                }
-                Output::Sent(..) | Output::Emitted(_) => continue,
-            };
-            let (at, began) = *slot(&mut self.began, *txn);
-            let is_caused = match why {
-                Reason::No(who) => *self.no.at(*who, *txn),
-                // Half of the timeout, because a clock may run fast.
-                Reason::Silence(_) => {
-                    let half = look.config().vote_timeout.as_nanos() / 2;
-                    (look.at - at).as_nanos() >= half
-                }
-                Reason::AllYes | Reason::SomeYes(_) | Reason::OnlyReads => false,
-                Reason::Deadlock
-                | Reason::CannotPreCommit(_)
-                | Reason::SilentPreCommit(_)
-                | Reason::Restart
-                | Reason::Learned(_)
-                | Reason::NonePreCommitted
-                | Reason::SomePreCommitted(_)
-                | Reason::Quorum
-                | Reason::LastAgent
-                | Reason::Cannot(_) => continue,
-            };
-            self.exercised += 1;
-            if !is_caused {
-                let name = look.node_list().name(look.node);
-                let why = format!("{name} aborted {txn} without a no or a vote timeout");
-                return Err(Violation::new(why, [began, event]));
-            }
         }
         Ok(())
     }

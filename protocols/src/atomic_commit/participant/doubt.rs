@@ -248,8 +248,8 @@ impl Participant {
                     doubt.blocked = true;
                     let uncertain: Vec<NodeId> = inquiry.states.keys().copied().collect();
                     let first = uncertain.first() == Some(&self.id);
-                    let has_peers = config.phases == Phases::Three || config.cooperative;
-                    let mut silent = if has_peers { inquiry.silent(plan) } else { Vec::new() };
+                    let mut silent =
+                        if config.cooperative { inquiry.silent(plan) } else { Vec::new() };
                     silent.push(plan.coordinator);
                     out.emit(Fact::Blocked { txn, uncertain, silent, first });
                 }

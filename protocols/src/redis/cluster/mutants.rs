@@ -53,6 +53,8 @@ pub(super) const NO_CATCH_UP: Mutant = Mutant("no-catch-up");
 pub(super) const COLLIDE_WITH_REPLICA: Mutant = Mutant("collide-with-replica");
 pub(super) const DEMOTE_EMPTY_MASTER: Mutant = Mutant("demote-empty-master");
 pub(super) const UNVERIFIED_KEYS: Mutant = Mutant("unverified-keys");
+pub(super) const IGNORE_BAN: Mutant = Mutant("ignore-ban");
+pub(super) const REPLICA_SERVES_READS: Mutant = Mutant("replica-serves-reads");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
@@ -249,5 +251,15 @@ pub const ALL: &[MutantInfo] = &[
         UNVERIFIED_KEYS,
         "a restarted master does not compare its keys with its slots",
         &["keys-at-owner"],
+    ),
+    bug(
+        IGNORE_BAN,
+        "gossip adds a node again right after CLUSTER FORGET",
+        &["tables-follow-messages"],
+    ),
+    bug(
+        REPLICA_SERVES_READS,
+        "a replica serves reads without READONLY",
+        &["replies-follow-tables"],
     ),
 ];

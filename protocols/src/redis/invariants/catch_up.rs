@@ -114,6 +114,8 @@ impl RecoveryInvariant<RedisNode> for ReplicasCatchUp {
 /// a command has caused it, and that it ends in time.
 pub(in crate::redis) fn server_fault(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     let node_list = recovery.node_list();
+    // A block that has ended before the recovery is like a pause.
+    let recovered_for = recovery.at.since(recovery.window.since);
     node_list.iter().find_map(|(id, node_spec)| {
         let server = server(recovery.memory(id))?;
         let config = recovery.config().of_node(&node_spec.role, recovery.memory(id));
@@ -129,7 +131,7 @@ pub(in crate::redis) fn server_fault(recovery: &Recovery<'_, RedisNode>) -> Opti
             "is paused by CLIENT PAUSE"
         } else if server.master().is_some_and(is_old) {
             "has an old address of its master"
-        } else if delayed_for.is_some_and(|time| time < recovery.window.length()) {
+        } else if delayed_for.is_some_and(|time| time < recovered_for) {
             "was blocked by a command"
         } else {
             return None;

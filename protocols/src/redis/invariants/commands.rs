@@ -8,14 +8,15 @@ use sim_engine::{
     Recovery, Topics, Violation,
 };
 
+use super::answers::Answers;
 use super::catch_up::has_proved_disk_error;
 use super::{CRON, emitter, own_config, server, slot, snapshot_time, stepped};
 use crate::redis::admin::{Admin, AdminLine, Order, Paused};
 use crate::redis::config::RedisConfig;
 use crate::redis::roles::{RedisRole, servers};
-use crate::redis::server::{Hold, Server};
+use crate::redis::server::{Hold, RETRY_DELAY, Server};
 use crate::redis::state::Refusal;
-use crate::redis::{Fact, ProcessFact, RedisNode};
+use crate::redis::{Fact, MasterLink, ProcessFact, RedisNode};
 
 pub(in crate::redis) const COMMANDS_TAKE_EFFECT: InvariantInfo = InvariantInfo {
     name: "commands-take-effect",
@@ -55,6 +56,9 @@ struct Orders {
     has_shutdown: bool,
     /// Those that change a role or settings, with the beginning of their replies.
     changes: Vec<(String, Admin)>,
+    answers: Answers,
+    /// The writes that its snapshot lacked at the begin of the recovery.
+    unsaved: u64,
 }
 
 impl Invariant<RedisNode> for CommandsTakeEffect {
@@ -80,6 +84,9 @@ impl Invariant<RedisNode> for CommandsTakeEffect {
             let has_file = stepped(look).and_then(Server::saved).is_some();
             let has_log = has_file && own_config(look).appendonly;
             *orders = Orders { started_at: look.at, has_log, ..Orders::default() };
+        }
+        for (_, fact) in look.facts() {
+            orders.answers.note_fact(fact);
         }
         let name = look.node_list().name(look.node);
         for (event, fact) in look.facts() {
@@ -120,6 +127,12 @@ impl Invariant<RedisNode> for CommandsTakeEffect {
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
+        if recovery.phase == Phase::Begins {
+            for node in servers(recovery.node_list()) {
+                let unsaved = server(recovery.memory(node)).map_or(0, Server::unsaved_changes);
+                slot(&mut self.orders, node).unsaved = unsaved;
+            }
+        }
         if recovery.phase != Phase::Ends {
             return Ok(());
         }
@@ -163,6 +176,7 @@ fn is_in_effect(look: &Look<'_, RedisNode>, server: &Server, command: &Admin) ->
 impl Orders {
     fn note(&mut self, at: Instant, command: &Admin) {
         self.last_at = at;
+        self.answers.note_command(command);
         if command.exit().is_some() {
             self.shutdown_at.get_or_insert(at);
             self.has_shutdown = true;
@@ -199,6 +213,14 @@ impl Orders {
         begin + self.blocks + self.pause.max(exit) + save.times(self.saves + 1) + MARGIN
     }
 
+    /// Returns `true` if the settings have required a snapshot long enough for another attempt.
+    fn must_have_saved(&self, recovery: &Recovery<'_, RedisNode>, config: &RedisConfig) -> bool {
+        let spare = recovery.at.since(self.due(recovery, config));
+        let is_periodic = config.save > Duration::ZERO && self.unsaved > 0;
+        let is_required = is_periodic || config.save_rules.are_met(spare, self.unsaved);
+        is_required && spare > RETRY_DELAY + config.save
+    }
+
     /// Returns what a server should have completed by now.
     fn overdue(
         &self,
@@ -227,11 +249,25 @@ impl Orders {
         // A failed sync can discard the refusal.
         let must_exit = self.shutdown_at.is_some_and(|at| !machine.had_disk_error(at));
         let lacks_log = config.appendonly && recovery.durable(node).append_only.is_none();
+        let is_handed_over =
+            server.is_failing_over() && server.master().is_some_and(MasterLink::is_up);
+        // A node of a cluster has other replies, and writes wait until a failover has ended.
+        let lacks_reply = self.answers.lacks_reply()
+            && !config.cluster.enabled
+            && !server.is_failing_over()
+            && !machine.had_disk_error(self.started_at);
+        // A replica need not save while it synchronizes, and the pause counts by the time of day.
+        let lacks_snapshot = server.disk_error(config) == Some(Refusal::SnapshotFailed)
+            && server.master().is_none()
+            && !machine.had_clock_fault(self.started_at)
+            && self.must_have_saved(recovery, config);
         if must_exit {
             Some(format!("{name} still runs after SHUTDOWN"))
-        } else if hold.is_some() {
+        } else if hold.is_some() || is_handed_over {
             Some(format!("{name} still delays writes, although no command requires that"))
-        } else if server.disk_error(config) == Some(Refusal::AppendFailed) {
+        } else if lacks_reply {
+            Some(format!("{name} has not answered a command of the administrator"))
+        } else if lacks_snapshot || server.disk_error(config) == Some(Refusal::AppendFailed) {
             Some(format!("{name} still refuses writes, although its disk works again"))
         } else if lacks_log && !self.has_log && !server.is_loading() {
             Some(format!("{name} has no append-only file, although appendonly is set"))

@@ -4,6 +4,7 @@
 //! guarantee [`AcknowledgedWrites`]: a master replies before its replicas have a write.
 
 mod acknowledged;
+mod answers;
 mod catch_up;
 mod commands;
 mod data;

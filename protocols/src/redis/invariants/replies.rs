@@ -7,11 +7,12 @@ use sim_engine::{
 
 use super::{has_waited, server, slot, stepped};
 use crate::redis::RedisNode;
+use crate::redis::admin::Paused;
 use crate::redis::config::RedisConfig;
 use crate::redis::message::Message;
 use crate::redis::roles::RedisRole;
-use crate::redis::server::Server;
-use crate::redis::state::{Command, Item, Reply};
+use crate::redis::server::{Hold, Server};
+use crate::redis::state::{Command, Item, Refusal, Reply};
 
 pub(super) const REPLIES_FIT_COMMANDS: InvariantInfo = InvariantInfo {
     name: "replies-fit-commands",
@@ -46,18 +47,22 @@ enum Due {
     Reply(Reply),
     /// The timeout of a `WAIT`.
     Within(Duration),
+    /// An error, or no reply in this step.
+    Refusal,
 }
 
 /// Returns what a server owes for the command of this delivery.
 fn due(delivery: &Delivery<'_, RedisNode>, own: &Server, command: &Command) -> Option<Due> {
     if let Command::Wait(_, timeout) = command {
-        return (*timeout > Duration::ZERO).then_some(Due::Within(*timeout));
+        // A server that is paused or blocked executes the command later.
+        let is_limited = *timeout > Duration::ZERO && own.hold().is_none();
+        return is_limited.then_some(Due::Within(*timeout));
     }
     let millis = || delivery.machine(delivery.to).time_of_day.nanos() / 1_000_000;
     let is_alive = |item: &&Item| item.expires_at.is_none_or(|at| millis() < at);
     let value = own.keyspace().get(command.key()?).filter(is_alive).map(|item| item.value);
     let number = value.map(|value| value.number);
-    Some(Due::Reply(match command {
+    let reply = match command {
         Command::Get(_) => value.map_or(Reply::Nil, Reply::Value),
         Command::Set { if_absent: true, .. } if value.is_some() => Reply::Nil,
         Command::Set { .. } => Reply::Ok,
@@ -67,7 +72,24 @@ fn due(delivery: &Delivery<'_, RedisNode>, own: &Server, command: &Command) -> O
             Reply::Number(i64::from(number == Some(old.number)))
         }
         _ => return None,
-    }))
+    };
+    Some(if is_barred(delivery, own, command) { Due::Refusal } else { Due::Reply(reply) })
+}
+
+/// Returns `true` if the state or the settings of a server forbid a read or a write now.
+fn is_barred(delivery: &Delivery<'_, RedisNode>, own: &Server, command: &Command) -> bool {
+    let role = &delivery.node_list().node_spec(delivery.to).role;
+    let config = delivery.config().of_node(role, delivery.memory(delivery.to));
+    if command.is_write() {
+        return own.master().is_some()
+            || own.hold().is_some()
+            || own.is_loading()
+            || own.disk_error(&config).is_some();
+    }
+    let lacks_master = own.master().is_some_and(|link| !link.is_up());
+    let is_stale = lacks_master && !config.replica_serve_stale_data;
+    let is_blocked = matches!(own.hold(), Some(Hold::Command | Hold::Script));
+    is_stale || is_blocked || own.is_loading() || own.paused_commands() == Some(Paused::All)
 }
 
 impl Request {
@@ -77,6 +99,9 @@ impl Request {
         match &self.due {
             Due::Reply(expected) if look.event == self.delivered && reply != expected => {
                 Some(format!("{name} replies {reply}, but its data requires {expected}"))
+            }
+            Due::Refusal if look.event == self.delivered => {
+                Some(format!("{name} replies {reply}, but must refuse or postpone the command"))
             }
             Due::Within(timeout) if look.at.since(self.at) > *timeout + SLACK => {
                 let length = look.at.since(self.at);
@@ -88,7 +113,7 @@ impl Request {
                     format!("{name} answers WAIT after {length}; the timeout is {timeout}")
                 })
             }
-            Due::Reply(_) | Due::Within(_) => None,
+            Due::Reply(_) | Due::Within(_) | Due::Refusal => None,
         }
     }
 }
@@ -112,8 +137,7 @@ impl Invariant<RedisNode> for RepliesFitCommands {
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         let Message::Command { number, command } = delivery.message else { return };
-        // A server that is paused or blocked executes the command later.
-        let own = server(delivery.memory(delivery.to)).filter(|own| own.hold().is_none());
+        let own = server(delivery.memory(delivery.to));
         let request =
             |due| Request { number: *number, delivered: delivery.event, at: delivery.at, due };
         *slot(slot(&mut self.requests, delivery.to), delivery.from) =
@@ -125,7 +149,11 @@ impl Invariant<RedisNode> for RepliesFitCommands {
             let Message::Reply { number, reply } = message else { continue };
             let last = slot(slot(&mut self.requests, look.node), client);
             let Some(request) = last.take_if(|last| last.number == *number) else { continue };
-            if matches!(reply, Reply::Error(_)) || has_waited(look, event) {
+            // These two errors have no other causes than those that bar a command.
+            let is_unfounded = matches!(request.due, Due::Reply(_))
+                && matches!(reply, Reply::Error(Refusal::MasterDown | Refusal::ReadOnly));
+            let is_refused = matches!(reply, Reply::Error(_)) && !is_unfounded;
+            if is_refused || has_waited(look, event) {
                 continue;
             }
             self.exercised += 1;

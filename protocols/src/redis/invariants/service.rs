@@ -1,7 +1,7 @@
 //! When clients must be served again: the requirements of `requests-answered` and
 //! `operations-succeed`.
 
-use sim_engine::{Duration, NodeId, Phase, Recovery};
+use sim_engine::{Duration, Link, NodeId, NodeList, Phase, Recovery};
 
 use super::catch_up::{level_of, time_to_reach_master};
 use super::{ReplicasCatchUp, server};
@@ -33,6 +33,32 @@ pub(in crate::redis) fn settling_time(recovery: &Recovered<'_>) -> Duration {
     } else {
         reply_limit(recovery)
     }
+}
+
+/// Returns an error if the network alone is too slow for the timeouts of a client.
+pub(in crate::redis) fn check_patience(
+    config: &RedisConfig,
+    node_list: &NodeList<RedisRole>,
+    link: &Link,
+) -> Result<(), &'static str> {
+    let round_trip = link.delay.longest().times(2);
+    let search = search_time(node_list, round_trip);
+    for (_, node_spec) in node_list.iter() {
+        let RedisRole::Client(client) = &node_spec.role else { continue };
+        let times = client.options(config.client_times(), node_list).times;
+        // The question to a Sentinel follows the connection within the same attempt.
+        let attempt = if client.asks_sentinels { round_trip.times(2) } else { round_trip };
+        let wait = client.wait.map_or(Duration::ZERO, |_| round_trip.times(2));
+        if attempt > times.client_retry || search + wait > times.client_give_up {
+            return Err("a reply may need longer than a client waits");
+        }
+    }
+    Ok(())
+}
+
+/// A client connects to one server after the other, and sends its write to each.
+fn search_time(node_list: &NodeList<RedisRole>, round_trip: Duration) -> Duration {
+    round_trip.times(2 * to_u64(servers(node_list).count()))
 }
 
 /// `replicas-catch-up` limits the time without a master, and the data can refuse `INCR`.
@@ -67,8 +93,7 @@ fn impatience(recovery: &Recovered<'_>, client: &ClientSettings) -> Option<Strin
     let round_trip = recovery.usual_link().delay.longest().times(2);
     let has_log = servers(node_list).any(|node| config_of(node, recovery).appendonly);
     let sync = if has_log { recovery.usual_disk().sync.longest().times(2) } else { Duration::ZERO };
-    // A client connects to one server after the other, and sends its write to each.
-    let search = round_trip.times(2 * to_u64(servers(node_list).count()));
+    let search = search_time(node_list, round_trip);
     let confirmation = round_trip + sync.times(2);
     let wait = client.wait.map_or(Duration::ZERO, |_| round_trip + confirmation);
     let limit = client.wait.map(|wait| wait.timeout).filter(|limit| *limit > Duration::ZERO);

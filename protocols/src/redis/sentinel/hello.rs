@@ -6,7 +6,7 @@
 use sim_engine::NodeId;
 
 use super::instance::{Monitored, about};
-use super::mutants::{ACCEPT_OLD_CONFIG, FORGET_OLD_MASTER};
+use super::mutants::{ACCEPT_OLD_CONFIG, FORGET_OLD_MASTER, IGNORE_SENTINELS};
 use super::{Peer, Replica, Sentinel};
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
@@ -73,6 +73,9 @@ impl Sentinel {
         assert_ne!(node, self.id, "a Sentinel is not its own peer");
         let known = self.peer_mut(node);
         let is_unknown = known.is_none();
+        if is_unknown && cx.mutant(IGNORE_SENTINELS) {
+            return;
+        }
         // A server can relay a message long after its sender has changed.
         let has_moved = known.as_ref().is_some_and(|peer| peer.instance.link.address < address);
         let has_new_id = known.as_ref().is_some_and(|peer| peer.id < id);

@@ -76,6 +76,8 @@ pub(super) const SKIP_REWRITE: Mutant = Mutant("skip-rewrite");
 pub(super) const IGNORE_REPLICAS: Mutant = Mutant("ignore-replicas");
 /// A Sentinel names its first master to clients, also after a failover.
 pub(super) const NAME_FIRST_MASTER: Mutant = Mutant("name-first-master");
+/// A Sentinel does not add the unknown sender of a hello message to its peers.
+pub(super) const IGNORE_SENTINELS: Mutant = Mutant("ignore-sentinels");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
@@ -235,6 +237,11 @@ pub const ALL: &[MutantInfo] = &[
         NAME_FIRST_MASTER,
         "a Sentinel names its first master to clients, also after a failover",
         &["operations-succeed", "requests-answered"],
+    ),
+    bug(
+        IGNORE_SENTINELS,
+        "a Sentinel does not discover other Sentinels from their hello messages",
+        &["monitoring-resumes", "failed-master-replaced", "sentinels-agree"],
     ),
 ];
 

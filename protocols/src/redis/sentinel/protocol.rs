@@ -8,6 +8,7 @@ use sim_engine::{
 use super::{invariants, mutants, recorded};
 use crate::redis::client::REFUSALS;
 use crate::redis::facts::Fact;
+use crate::redis::invariants::service::check_patience;
 use crate::redis::message::Message;
 use crate::redis::own_config::Extremes;
 use crate::redis::roles::{RedisRole, Timer, sentinels};
@@ -85,6 +86,7 @@ impl Protocol for RedisSentinel {
         link: &Link,
         disk: DiskSpec,
     ) -> Result<Duration, &'static str> {
+        check_patience(config, node_list, link)?;
         invariants::recovery_time(&Extremes::at_start(config, node_list), node_list, link, disk)
     }
 

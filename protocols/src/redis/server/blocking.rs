@@ -123,6 +123,11 @@ impl Server {
         }
     }
 
+    /// Returns `true` while a command blocks the server, or events that it has delayed still wait.
+    pub(in crate::redis) fn defers_events(&self) -> bool {
+        self.blocking.is_active()
+    }
+
     /// The last time at which an event has waited for a command, by the monotonic clock.
     pub(in crate::redis) const fn last_delay(&self) -> Option<Instant> {
         self.blocking.last_delay

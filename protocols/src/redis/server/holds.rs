@@ -35,6 +35,11 @@ impl Server {
         }
     }
 
+    /// Returns `true` from `FAILOVER` until the new master has accepted this server as a replica.
+    pub(in crate::redis) const fn is_failing_over(&self) -> bool {
+        self.failover.is_some()
+    }
+
     /// Returns `true` if its periodic work cannot save now.
     pub(in crate::redis) fn postpones_saving(&self) -> bool {
         let is_sending = self.save.as_ref().is_some_and(|save| !save.is_on_disk);

@@ -1,6 +1,6 @@
 //! What others read of a server: `INFO`, figures and invariants.
 
-use sim_engine::{Cell, Meaning, NodeView, RoleClass, Row, Standing};
+use sim_engine::{Cell, Instant, Meaning, NodeView, RoleClass, Row, Standing};
 
 use super::commands::Administered;
 use super::{MasterLink, Replica, Server};
@@ -65,6 +65,13 @@ impl Server {
     /// The link to the master; `None` for a master.
     pub const fn master(&self) -> Option<&MasterLink> {
         self.master.as_ref()
+    }
+
+    /// When a replica has lost its stream, by its time of day; `None` if it has one, or has had
+    /// none since it started or was a master.
+    pub(in crate::redis) fn stream_lost_at(&self) -> Option<Instant> {
+        let link = self.master.as_ref()?;
+        (link.had_stream && !link.is_up()).then_some(link.down_since)
     }
 
     /// The connected replicas.

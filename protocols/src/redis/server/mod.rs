@@ -31,6 +31,7 @@ pub use commands::Caller;
 pub(super) use holds::Hold;
 pub use master_link::{LinkState, MasterLink};
 pub use replicas::Replica;
+pub(super) use snapshots::RETRY_DELAY;
 
 use std::sync::Arc;
 

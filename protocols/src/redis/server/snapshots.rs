@@ -11,7 +11,7 @@ use crate::redis::state::{Change, Rdb, Refusal};
 use crate::redis::{Cx, Out};
 
 /// The time until a failed snapshot is tried again.
-const RETRY_DELAY: Duration = Duration::secs(5);
+pub(in crate::redis) const RETRY_DELAY: Duration = Duration::secs(5);
 /// The interval at which a server checks whether a process with a file has ended.
 const CHILD_CHECK: Duration = Duration::millis(100);
 
@@ -55,6 +55,11 @@ impl Server {
         let has_position = |master: &MasterLink| master.has_position;
         let is_resumable = self.master.as_ref().map_or(self.backlog.is_some(), has_position);
         Rdb { keyspace: self.keyspace.clone(), position: Some(self.position), is_resumable }
+    }
+
+    /// The number of writes that the last snapshot lacks.
+    pub(in crate::redis) const fn unsaved_changes(&self) -> u64 {
+        self.snapshots.changes
     }
 
     /// The time to save the keys, without that to create a process.

@@ -64,9 +64,10 @@ enum State {
 }
 
 impl Connector {
-    /// The nodes whose data is watched.
-    pub(in crate::zab) fn watched(&self) -> impl Iterator<Item = Path> + use<'_> {
-        self.watches.iter().filter(|(kind, _)| *kind == WatchKind::Data).map(|(_, path)| *path)
+    /// The watches that miss no change, not even between two connections.
+    pub(in crate::zab) fn watched(&self) -> impl Iterator<Item = Watch> + use<'_> {
+        let is_reliable = |kind| matches!(kind, WatchKind::Data | WatchKind::Children);
+        self.watches.iter().copied().filter(move |(kind, _)| is_reliable(*kind))
     }
 
     pub(crate) fn is_connected(&self) -> bool {

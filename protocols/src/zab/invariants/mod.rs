@@ -18,6 +18,7 @@ mod replicated;
 mod requests;
 mod sessions;
 mod timing;
+mod watches;
 
 pub use consistency::SequentialConsistency;
 pub use epochs::{EpochOrder, PrimaryIntegrity};
@@ -35,6 +36,7 @@ use liveness::ServersRejoin;
 use moves::MovingSessions;
 use requests::AfterBackoff;
 use sim_engine::{Invariant, InvariantInfo, InvariantKind};
+use watches::RequestedWatches;
 
 use super::ZabNode;
 use crate::kit::{
@@ -83,7 +85,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<ZabNode>>> {
         Box::<WithDirtySnapshots<HistoryPrefix>>::default(),
         Box::<MovingSessions>::default(),
         Box::<SessionLifetime>::default(),
-        each_fact::<_, WatchOrder>(),
+        Box::<RequestedWatches>::default(),
         Box::<SequentialConsistency>::default(),
         Box::<LeaderEstablished>::default(),
         Box::<AfterBackoff<RequestsAnswered<_>>>::default(),

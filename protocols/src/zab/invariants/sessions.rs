@@ -1,6 +1,7 @@
 //! What clients may rely on.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 
 use sim_engine::{EventId, InvariantInfo, Look, NodeId, Reads, Violation};
 
@@ -9,7 +10,7 @@ use crate::kit::{Checked, FactInvariant, ServiceNode};
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;
-use crate::zab::state::{Change, Path, Session, Zxid};
+use crate::zab::state::{Change, Path, Session, Watch, WatchKind, Zxid};
 use crate::zab::topics::{COMMITS, REPLIES, SESSIONS};
 
 /// The session of the client whose step this is.
@@ -104,31 +105,62 @@ impl FactInvariant<ZabNode> for EphemeralLifetime {
 /// A client receives the event of a watch before it sees the change.
 #[derive(Debug, Default)]
 pub struct WatchOrder {
-    /// The committed changes of each node.
-    changes: BTreeMap<Path, Vec<(Zxid, EventId)>>,
-    /// The state at which each session began to watch a node.
-    watched: BTreeMap<(Session, Path), Zxid>,
+    /// The committed changes that trigger each watch.
+    changes: BTreeMap<Watch, BTreeMap<Zxid, EventId>>,
+    /// The state at which each session set a watch.
+    watched: BTreeMap<(Session, Watch), Zxid>,
+}
+
+impl WatchOrder {
+    fn note_change(&mut self, change: Change, zxid: Zxid, event: EventId) {
+        let data = |path: Path| Some((WatchKind::Data, path));
+        let siblings = |path: Path| path.parent().map(|parent| (WatchKind::Children, parent));
+        let watches = match change {
+            Change::Create { path, .. } => [siblings(path), None, None],
+            Change::Set { path, .. } => [data(path), None, None],
+            Change::Delete { path } => {
+                [data(path), siblings(path), Some((WatchKind::Children, path))]
+            }
+            Change::CreateSession { .. } | Change::CloseSession | Change::Error(_) => return,
+        };
+        for watch in watches.into_iter().flatten() {
+            self.changes.entry(watch).or_default().entry(zxid).or_insert(event);
+        }
+    }
+}
+
+/// The transaction that a server applies next after this event of the step.
+fn next_applied(look: &Look<'_, ZabNode>, after: EventId) -> Option<Zxid> {
+    look.facts().find_map(|(event, fact)| match fact {
+        Fact::Applied { zxid, .. } if event > after => Some(*zxid),
+        _ => None,
+    })
 }
 
 impl FactInvariant<ZabNode> for WatchOrder {
     const INFO: InvariantInfo = info(
         "watch-order",
         "watch events come before the change",
-        "a client that watches a node receives the event before it can see the change",
+        "a client that watches a node receives the event before it can see the change, and only \
+         for a watch that it has set",
     );
 
     fn reads(_: &ZabConfig) -> Reads {
-        Reads::facts(COMMITS.and(REPLIES))
+        Reads::facts(COMMITS.and(REPLIES).and(SESSIONS))
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, ZabNode>) -> Checked {
-        if let Fact::Committed { zxid, change, .. } = fact
-            && let Change::Set { path, .. } | Change::Delete { path } = change
+        if let Fact::Committed { zxid, change, .. } = fact {
+            self.note_change(*change, *zxid, event);
+        }
+        if let Fact::EphemeralRemoved { path, .. } = fact
+            && let Some(zxid) = next_applied(look, event)
         {
-            self.changes.entry(*path).or_default().push((*zxid, event));
+            self.note_change(Change::Delete { path: *path }, zxid, event);
         }
         if let Fact::WatchTriggered { key, .. } = fact {
-            self.watched.retain(|(session, path), _| session.client != look.node || path != key);
+            self.watched
+                .retain(|(session, (_, path)), _| session.client != look.node || path != key);
         }
         let (Fact::ReplyReceived { zxid, .. }, Some(ServiceNode::Client(client))) =
             (fact, look.memory(look.node))
@@ -136,16 +168,17 @@ impl FactInvariant<ZabNode> for WatchOrder {
             return Ok(false);
         };
         let Some(own) = client.router().session() else { return Ok(false) };
-        let watched: Vec<Path> = client.router().watched().collect();
+        let watched: Vec<Watch> = client.router().watched().collect();
         // Watches end with their session, also if the client restarts.
-        self.watched.retain(|(session, key), _| {
-            session.client != look.node || *session == own && watched.contains(key)
+        self.watched.retain(|(session, watch), _| {
+            session.client != look.node || *session == own && watched.contains(watch)
         });
-        for key in &watched {
-            let since = *self.watched.entry((own, *key)).or_insert(*zxid);
-            let changes = self.changes.get(key).into_iter().flatten();
-            let mut seen = changes.filter(|(change, _)| (since..=*zxid).contains(change));
-            if let Some((change, earlier)) = seen.find(|(change, _)| *change > since) {
+        for watch in &watched {
+            let since = *self.watched.entry((own, *watch)).or_insert(*zxid);
+            let Some(changes) = self.changes.get(watch) else { continue };
+            let next = changes.range((Bound::Excluded(since), Bound::Unbounded)).next();
+            if let Some((change, earlier)) = next.filter(|(change, _)| *change <= zxid) {
+                let (_, key) = watch;
                 let name = look.node_list().name(look.node);
                 let why =
                     format!("{name} sees the change {change} of {key}, but no event of its watch");

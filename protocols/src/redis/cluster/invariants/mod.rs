@@ -5,6 +5,8 @@ mod causes;
 mod clocks;
 mod convergence;
 mod deletions;
+mod duties;
+mod earlier;
 mod elections;
 mod evidence;
 mod failures;
@@ -15,11 +17,13 @@ mod recovery;
 mod redirects;
 mod rejoin;
 mod replacement;
+mod replies;
 mod resharding;
 mod service;
 mod settling;
 mod silence;
 mod strangers;
+mod tables;
 mod votes;
 
 pub(super) use recovery::recovery_time;
@@ -36,9 +40,11 @@ use self::health::ClusterState;
 use self::keys::KeysAtOwner;
 use self::redirects::{AskKeepsMap, OneKeyNeedsNoRetry};
 use self::rejoin::MembersRejoin;
+use self::replies::RepliesFollowTables;
 use self::resharding::ReshardingKeepsKeys;
 use self::service::InCluster;
 use self::settling::Settled;
+use self::tables::TablesFollowMessages;
 use self::votes::{VoteRules, VoteUniqueness};
 use super::node::Member;
 use crate::kit::{
@@ -62,6 +68,8 @@ pub const INFO: &[InvariantInfo] = &[
     AskKeepsMap::INFO,
     OneKeyNeedsNoRetry::INFO,
     ChangesHaveCauses::INFO,
+    TablesFollowMessages::INFO,
+    RepliesFollowTables::INFO,
     ACKNOWLEDGED_WRITES,
     convergence::VIEWS_CONVERGE,
     convergence::EPOCHS_DIFFER,
@@ -88,6 +96,8 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
         Box::new(AskKeepsMap::default()),
         Box::new(OneKeyNeedsNoRetry::default()),
         Box::new(ChangesHaveCauses::default()),
+        Box::new(TablesFollowMessages::default()),
+        Box::new(RepliesFollowTables::default()),
         Box::new(AcknowledgedWrites::default()),
         Box::new(Settled::<ViewsConverge>::default()),
         each_recovery::<_, EpochsDiffer>(),

@@ -94,6 +94,10 @@ pub(in crate::redis::cluster) fn recovery_time(
     if times.round_trip > times.round_trip_limit() {
         return Err("a round trip can take more than half of the node timeout");
     }
+    // Each new dial replaces the last one, so no client would ever connect.
+    if times.round_trip > extremes.shortest.client_retry {
+        return Err("a connection can take longer than a client waits for it");
+    }
     extremes.flapping().map_or(Ok(times.rejoin(SNAPSHOT_MIN)), Err)
 }
 

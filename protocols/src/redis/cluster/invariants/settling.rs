@@ -11,7 +11,10 @@ use super::recovery::views;
 use super::strangers::Strangers;
 use crate::kit::{RecoveryWatch, too_slow};
 use crate::redis::admin::Admin;
-use crate::redis::cluster::facts::ClusterFact::{ElectionWon, EpochCollision, ReplicaMigration};
+use crate::redis::cluster::facts::BUMP;
+use crate::redis::cluster::facts::ClusterFact::{
+    ConfigEpoch, ElectionWon, EpochCollision, ReplicaMigration,
+};
 use crate::redis::cluster::node::Member;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::slot;
@@ -105,6 +108,8 @@ pub(super) struct Settled<C> {
     candidacies: Vec<u32>,
     /// The own `configEpoch` on the disk of each replica.
     replica_epochs: Vec<Option<u32>>,
+    /// The same for each master.
+    master_epochs: Vec<Option<u32>>,
     /// For each epoch that a node has taken in a collision, the one that it had before all of them.
     raised: VecMap<(NodeId, u32), u32>,
     /// Why the last recovery was not judged, although its conditions were met.
@@ -117,10 +122,23 @@ impl<C: Condition> Settled<C> {
         self.raised.get(&(node, epoch)).copied().unwrap_or(epoch)
     }
 
+    /// Notes a master that raises its epoch. A crash can discard the fact, and leave the file.
+    fn note_raise(&mut self, node: NodeId, file: &NodesConf) {
+        let as_master = file.master(node).is_none().then(|| file.config_epoch(node));
+        let before = std::mem::replace(slot(&mut self.master_epochs, node), as_master);
+        if let Some((old, epoch)) = before.zip(as_master)
+            && old < epoch
+        {
+            let first = self.before_collisions(node, old);
+            self.raised.insert((node, epoch), first);
+        }
+    }
+
     /// Notes a promotion that keeps the epoch of the last election of its node. A crash can discard
     /// the fact, and leave the file. `TAKEOVER` would end with the `currentEpoch`.
     fn read_disk(&mut self, look: &Step<'_>) {
         for file in files(look) {
+            self.note_raise(look.node, file);
             let epoch = file.config_epoch(look.node);
             let as_replica = file.master(look.node).map(|_| epoch);
             let before = std::mem::replace(slot(&mut self.replica_epochs, look.node), as_replica);
@@ -213,6 +231,10 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
                 Fact::Cluster(EpochCollision { old, epoch, .. }) => {
                     let first = self.before_collisions(look.node, *old);
                     self.raised.insert((look.node, *epoch), first);
+                }
+                // The disk does not tell a command from a collision.
+                Fact::Cluster(ConfigEpoch { epoch, cause: BUMP }) => {
+                    self.raised.remove(&(look.node, *epoch));
                 }
                 _ => {}
             }

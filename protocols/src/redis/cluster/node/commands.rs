@@ -6,7 +6,8 @@ use super::Member;
 use crate::redis::admin::{Admin, AdminLine, Order, Paused};
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::mutants::{
-    IGNORE_ASKING, LAST_BRACE, NO_ASK, SERVE_WITHOUT_ASKING, STICKY_ASKING, TRYAGAIN_FOR_ASK,
+    IGNORE_ASKING, LAST_BRACE, NO_ASK, REPLICA_SERVES_READS, SERVE_WITHOUT_ASKING, STICKY_ASKING,
+    TRYAGAIN_FOR_ASK,
 };
 use crate::redis::message::Message;
 use crate::redis::roles::Port;
@@ -61,7 +62,7 @@ impl Request {
 
 /// What a client has sent before a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Prefix {
+pub(in crate::redis::cluster) enum Prefix {
     None,
     Asking,
     ReadOnly,
@@ -253,6 +254,9 @@ impl Member {
         }
         if prefix == Prefix::Asking && cx.mutant(IGNORE_ASKING) {
             prefix = Prefix::None;
+        }
+        if prefix == Prefix::None && cx.mutant(REPLICA_SERVES_READS) {
+            prefix = Prefix::ReadOnly;
         }
         let refusal = Gate::new(cx, self.conf(), self.is_ok).refusal(&self.server, command, prefix);
         if matches!(&refusal, Some(Reply::Redirect(it)) if it.is_ask) && cx.mutant(TRYAGAIN_FOR_ASK)

@@ -8,6 +8,7 @@ use sim_engine::{Duration, LinkId, NodeId};
 use super::Member;
 use super::election::Election;
 use crate::redis::cluster::facts::ClusterFact;
+use crate::redis::cluster::mutants::IGNORE_BAN;
 use crate::redis::process::ProcessFact;
 use crate::redis::roles::Port;
 use crate::redis::state::cluster::{Edit, Identity, Migration, SLOTS, Slots};
@@ -87,6 +88,9 @@ impl Member {
     }
 
     pub(super) fn is_banned(&self, cx: &Cx<'_>, node: NodeId, id: u32) -> bool {
+        if cx.mutant(IGNORE_BAN) {
+            return false;
+        }
         self.banned.get(&(node, id)).is_some_and(|until| cx.monotonic() <= *until)
     }
 

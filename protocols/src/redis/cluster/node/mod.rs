@@ -18,7 +18,7 @@ mod start;
 mod suspicions;
 
 pub(super) use bus::header_of;
-pub(super) use commands::{CROSS_SLOT, NOT_SERVED, TRY_AGAIN};
+pub(super) use commands::{CROSS_SLOT, NOT_SERVED, Prefix, TRY_AGAIN};
 pub(super) use health::Health;
 pub(super) use migration::ONLY_MASTERS;
 
@@ -233,6 +233,11 @@ impl Member {
 
     pub(super) fn is_master(&self) -> bool {
         self.master().is_none()
+    }
+
+    /// Returns `true` if commands or events wait for their turn.
+    pub(super) fn has_backlog(&self) -> bool {
+        !self.blocked.is_empty() || self.server.defers_events()
     }
 
     fn peers(&self) -> Vec<NodeId> {

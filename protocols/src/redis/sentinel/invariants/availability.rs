@@ -6,6 +6,7 @@ use sim_engine::{
 
 use super::ending::SLACK;
 use super::overlap::{Failovers, OVERLAP, View};
+use super::promotable::has_candidate;
 use super::reverted::{OVERRULED, Reverted};
 use super::sentinel;
 use super::silence::{PING_DELAY, Pongs};
@@ -180,7 +181,8 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
             return Err(violation.exempt_if(true, limit));
         }
         let is_overruled = is_demoted && self.reverted.is_overruled(sentinel.master().node);
-        if is_overruled && self.lacks_replica && overlap.is_none() {
+        let is_hopeless = || current().any(|(_, it)| !has_candidate(end, it, &self.pongs));
+        if is_overruled && self.lacks_replica && overlap.is_none() && is_hopeless() {
             return Err(violation.exempt_if(true, OVERRULED));
         }
         let address = end.node_list().address(sentinel.master().node);

@@ -7,9 +7,11 @@ mod election;
 mod ending;
 mod failover;
 mod forgotten;
+mod monitoring;
 mod odown;
 mod opinions;
 mod overlap;
+mod promotable;
 mod replies;
 mod reverted;
 mod selection;
@@ -40,7 +42,7 @@ use crate::kit::{
 use crate::redis::{Instance, RedisNode, invariants};
 
 /// The invariants of Sentinel.
-const OWN: [InvariantInfo; 17] = [
+const OWN: [InvariantInfo; 18] = [
     OneLeaderPerEpoch::INFO,
     OneVotePerEpoch::INFO,
     LeaderHasMajority::INFO,
@@ -74,6 +76,7 @@ const OWN: [InvariantInfo; 17] = [
     },
     silence::SILENCE_IS_NOTICED,
     ending::FAILOVERS_END,
+    monitoring::MONITORING_RESUMES,
     REQUESTS_ANSWERED,
     OPERATIONS_SUCCEED,
 ];
@@ -111,6 +114,7 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
         Box::new(FailedMasterReplaced::default()),
         Box::new(silence::SilenceIsNoticed::default()),
         Box::new(ending::FailoversEnd::default()),
+        Box::new(monitoring::MonitoringResumes::default()),
         Box::new(served::Served::<RequestsAnswered<RedisNode>>::default()),
         Box::new(served::Served::<OperationsSucceed<RedisNode>>::default()),
     ]);

@@ -28,10 +28,10 @@ pub(super) const REPLICA_SELECTION: InvariantInfo = InvariantInfo {
 /// The limits of `sentinelSelectSlave` in `sentinel.c`: the age of a reply to a ping, that of
 /// `INFO` while the master is up and while it is down, and the multiple of down-after for which a
 /// replica may have been without a master that was up.
-const PONG_AGE: Duration = Duration::secs(5);
+pub(super) const PONG_AGE: Duration = Duration::secs(5);
 const INFO_AGE: Duration = Duration::secs(30);
 const INFO_AGE_DOWN: Duration = Duration::secs(5);
-const LINK_DOWN_FACTOR: u64 = 10;
+pub(super) const LINK_DOWN_FACTOR: u64 = 10;
 
 /// The promoted replica is the one that the documented rules name.
 #[derive(Debug, Default)]

@@ -28,7 +28,7 @@ pub(super) const SILENCE_IS_NOTICED: InvariantInfo = InvariantInfo {
 pub(super) const PING_DELAY: Duration = Duration::secs(4);
 /// With 100 commands without a reply, a Sentinel sends no ping, and so misses none
 /// (`sentinelSendPeriodicCommands`). Between two samples, the number can be that high unnoticed.
-const BACKLOG_MIN: u64 = 80;
+pub(super) const BACKLOG_MIN: u64 = 80;
 
 /// The valid replies to pings that the engine has delivered.
 #[derive(Clone, Debug, Default)]
@@ -68,10 +68,14 @@ impl Pongs {
         last.copied().unwrap_or_default()
     }
 
+    /// When a Sentinel last replaced an instance or its settings, or started.
+    pub(super) fn renewed(&self, sentinel: NodeId) -> Instant {
+        self.renewed.get(sentinel.index()).copied().unwrap_or_default()
+    }
+
     /// Since when a Sentinel has monitored an instance without a valid reply.
     pub(super) fn silent_since(&self, sentinel: NodeId, instance: NodeId) -> Instant {
-        let renewed = self.renewed.get(sentinel.index()).copied().unwrap_or_default();
-        self.last(sentinel, instance).max(renewed)
+        self.last(sentinel, instance).max(self.renewed(sentinel))
     }
 }
 
