@@ -60,6 +60,7 @@ fn limits_of_wipes_addresses_and_old_votes_are_named() {
         ("cluster-old-votes-before-a-crash", "", "views-converge", "clusterHandleSlaveFailover"),
         ("cluster-source-takes-slot-back", "", "views-converge", "before it gives it up"),
         ("cluster-rival-stays-down", "", "views-converge", "while both masters run"),
+        ("cluster-old-packet-hides-owner", "", "views-converge", "an old packet"),
         ("cluster-new-owner-stays-down", "", "views-converge", "with its former owner"),
         ("txn3-forgotten-vote-misses-the-commit", "", "linearizability", "does not bind"),
         ("sentinel-reset-elects-itself", "", "sentinels-agree", "sentinelGetLeader"),
@@ -67,6 +68,7 @@ fn limits_of_wipes_addresses_and_old_votes_are_named() {
         ("cluster-clock-back-keeps-fail", "", "members-rejoin", "clusterCron"),
         ("cluster-clock-back-late-snapshot", "", "members-rejoin", "shouldStartChildReplication"),
         ("cluster-promoted-before-deletions", "", "keys-at-owner", "can be promoted first"),
+        ("cluster-target-fails-over", "", "keys-at-owner", "does not import their slot"),
         ("sentinel-crash-before-disk-error", "", "config-epoch-order", "sentinelFlushConfig"),
         ("cluster-votes-of-a-won-election", "", "views-converge", "clusterHandleSlaveFailover"),
     ] {

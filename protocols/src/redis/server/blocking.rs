@@ -79,6 +79,25 @@ impl Server {
         out.emit(ProcessFact::Blocked { command: admin.to_string(), length }.into());
     }
 
+    /// Returns `true` while a command runs.
+    pub(in crate::redis) const fn is_blocked(&self) -> bool {
+        self.blocking.task.is_some()
+    }
+
+    /// Executes commands that have waited. Those behind one that blocks the server get their turn
+    /// after it, and before the events that have arrived later.
+    pub(super) fn run_in_order(&mut self, cx: &mut Cx<'_>, commands: Vec<Admin>, out: &mut Out) {
+        let mut commands = commands.into_iter();
+        while !self.is_blocked()
+            && let Some(admin) = commands.next()
+        {
+            self.on_admin(cx, &admin, out);
+        }
+        for admin in commands.rev() {
+            self.blocking.inbox.push_front(Event::Admin(admin));
+        }
+    }
+
     /// Decides what the server does about an event. Deferred events get one step each, in order.
     /// `is_held` means that the owner of the server waits for something else.
     pub(in crate::redis) fn turn(

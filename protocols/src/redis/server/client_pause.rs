@@ -83,8 +83,6 @@ impl Server {
         for link in pause.greeted {
             self.on_message(cx, link, Message::Ping, out);
         }
-        for admin in pause.postponed {
-            self.on_admin(cx, &admin, out);
-        }
+        self.run_in_order(cx, pause.postponed, out);
     }
 }

@@ -53,10 +53,15 @@ const UNANNOUNCED: &str = "a node keeps a slot with its former owner until the n
 const ABANDONED: &str = "the source of a migration can take a slot back before it gives it up \
                          (Redis, cluster.c, clusterUpdateSlotsConfigWith)";
 
+const OVERTAKEN: &str = "an old packet makes a master a replica, and no UPDATE of its epoch corrects \
+                         that (Redis, cluster.c, clusterProcessPacket)";
+
 #[derive(Debug, Default)]
 pub(super) struct ViewsConverge {
     /// The claims of each master, with the nodes at which each was its last since their start.
     claims: Vec<Vec<(Slots, NodeSet)>>,
+    /// For each node, those at which its last packet was one of a replica.
+    seen_as_replica: Vec<NodeSet>,
     deletions: Deletions,
     handovers: Handovers,
 }
@@ -76,6 +81,21 @@ impl ViewsConverge {
         let has_arrived =
             claims.any(|(slots, receivers)| slots.contains(slot) && receivers.contains(observer));
         !recovery.is_up(owner) && is_on_disk && !has_arrived
+    }
+
+    /// Returns `true` if a node is down with the slot on its disk, and the observer knows its
+    /// epoch, but got a packet from its time as a replica last. The observer then ignores `UPDATE`.
+    fn is_overtaken(
+        &self,
+        observer: NodeId,
+        owner: NodeId,
+        slot: u16,
+        recovery: &Recovery<'_, RedisNode>,
+    ) -> bool {
+        let epoch = recovery.durable(observer).nodes.config_epoch(owner);
+        let receivers = self.seen_as_replica.get(owner.index());
+        is_lost_rival(owner, slot, epoch, recovery)
+            && receivers.is_some_and(|receivers| receivers.contains(observer))
     }
 }
 
@@ -102,9 +122,12 @@ impl Condition for ViewsConverge {
         self.handovers.delivered(delivery);
         let Some(packet) = packet(delivery.message) else { return };
         // A replica only repeats the claim of its master, and no node adopts that.
+        let receivers = slot(&mut self.seen_as_replica, delivery.from);
         if !packet.header.is_master {
+            receivers.insert(delivery.to);
             return;
         }
+        receivers.remove(delivery.to);
         let claimed = &packet.header.claim.slots;
         let claims = slot(&mut self.claims, delivery.from);
         if claims.iter().all(|(slots, _)| slots != claimed) {
@@ -194,6 +217,13 @@ impl Condition for ViewsConverge {
                     let is_unresolved = owner.is_some_and(|owner| {
                         part.clone().all(|slot| is_lost_rival(owner, slot, epoch, recovery))
                     });
+                    let is_overtaken = owner.is_some_and(|owner| {
+                        part.clone().all(|slot| self.is_overtaken(*id, owner, slot, recovery))
+                    });
+                    if is_overtaken && !is_unresolved {
+                        findings.extend([wrong("slots").exempt_if(true, OVERTAKEN)]);
+                        continue;
+                    }
                     if part.all(|slot| conf.is_importing(slot)) {
                         findings.extend([wrong("slots").exempt_if(true, IMPORTING)]);
                         continue;

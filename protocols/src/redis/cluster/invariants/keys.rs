@@ -29,6 +29,9 @@ const NO_SLOTS: &str = "a replica keeps its keys if it takes over from a node wi
                         (Redis, cluster.c, clusterFailoverReplaceYourMaster)";
 const NOT_DELETED: &str = "only a master deletes the keys of a lost slot, and its replica can be \
                            promoted first (Redis, cluster.c, clusterUpdateSlotsConfigWith)";
+const LOST_IMPORT: &str = "a promoted replica has the keys that its master has imported, but does \
+                           not import their slot (Redis, cluster.c, \
+                           clusterFailoverReplaceYourMaster)";
 const UNCONFIRMED: &str = "a key can be on both nodes after MIGRATE has failed (Redis, cluster.c, \
                            migrateCommand)";
 
@@ -64,6 +67,10 @@ struct Holder {
     dropped: Vec<Slots>,
     /// The keys that it can have although they belong elsewhere, with the limit of Redis behind it.
     strays: VecMap<Key, &'static str>,
+    /// The slots that it imports by its disk, or has owned there since their import.
+    imports: BTreeSet<u16>,
+    /// The keys of such slots that it has taken over from its master without the slot.
+    without_import: BTreeSet<Key>,
     /// Whether it has been a master since its start, which takes or imports the slots of all keys,
     /// and no command can have ended that.
     covers_snapshot: bool,
@@ -74,6 +81,16 @@ impl Holder {
         use ClusterCommand::{AddSlots, DelSlots, Reset, SetSlot, Stable};
         self.covers_snapshot &=
             !matches!(command, AddSlots(_) | DelSlots(_) | Reset(_) | SetSlot(..) | Stable(_));
+    }
+
+    fn note_imports(&mut self, node: NodeId, file: &NodesConf) {
+        let is_covered = |slot: u16| file.is_importing(slot) || file.map.owner(slot) == Some(node);
+        // A master that was replaced or wiped can still have replicas with the keys of its imports.
+        if file.has_slots(node) {
+            self.imports.retain(|slot| is_covered(*slot));
+        }
+        self.imports.extend(file.open.keys().copied().filter(|slot| file.is_importing(*slot)));
+        self.without_import.retain(|key| !is_covered(slot_of(*key)));
     }
 
     /// Returns `true` if it has migrated the key, or has deleted the keys of its slot.
@@ -164,6 +181,17 @@ impl KeysAtOwner {
         }
     }
 
+    /// `CLUSTER SETSLOT` is not replicated, unlike the keys that arrive during an import.
+    fn inherit_imports(&mut self, master: NodeId, look: &Step<'_>) {
+        let former = slot(&mut self.nodes, master);
+        let is_imported = |key: &Key| {
+            former.imports.contains(&slot_of(*key)) || former.without_import.contains(key)
+        };
+        let keys = keyspace(look).into_iter().flat_map(Keyspace::iter).map(|(key, _)| key);
+        let imported: BTreeSet<Key> = keys.filter(is_imported).collect();
+        slot(&mut self.nodes, look.node).without_import = imported;
+    }
+
     /// The next `MIGRATE` replaces the copy at the target, so the end of a run need not show it.
     fn check_source(&mut self, look: &Step<'_>) -> Result<(), Violation> {
         let Some(Request { event, key, target }) = self.request.take() else { return Ok(()) };
@@ -185,6 +213,16 @@ impl KeysAtOwner {
 
     fn exemption(&self, node: NodeId, key: Key) -> Option<&'static str> {
         self.nodes.get(node.index())?.strays.get(&key).copied()
+    }
+
+    /// The limit for a key whose slot the node neither owns nor imports.
+    fn exemption_without_slot(&self, node: NodeId, key: Key) -> Option<&'static str> {
+        let holder = self.nodes.get(node.index())?;
+        let limit = self.exemption(node, key);
+        if holder.covers_snapshot {
+            return limit.filter(|limit| *limit != OLD_SNAPSHOT);
+        }
+        limit.or(holder.without_import.contains(&key).then_some(LOST_IMPORT))
     }
 }
 
@@ -253,7 +291,9 @@ impl Invariant<RedisNode> for KeysAtOwner {
             let before = std::mem::replace(&mut slot(&mut self.nodes, look.node).master, master);
             if let (Some(before), None) = (before, master) {
                 self.on_promotion(before, file, look);
+                self.inherit_imports(before, look);
             }
+            slot(&mut self.nodes, look.node).note_imports(look.node, file);
         }
         self.check_source(look)
     }
@@ -275,9 +315,7 @@ impl Invariant<RedisNode> for KeysAtOwner {
                 let owner = node.conf().map.owner(slot);
                 let mut exemption = self.exemption(id, key);
                 let why = if owner != Some(id) && !node.conf().is_importing(slot) {
-                    let is_covered =
-                        self.nodes.get(id.index()).is_some_and(|it| it.covers_snapshot);
-                    exemption = exemption.filter(|limit| !is_covered || *limit != OLD_SNAPSHOT);
+                    exemption = self.exemption_without_slot(id, key);
                     format!("{name} has `{key}`, but neither owns nor imports slot {slot}")
                 } else if let Some(other) = holders.insert((key, owner), id) {
                     exemption = exemption.or(self.exemption(other, key));

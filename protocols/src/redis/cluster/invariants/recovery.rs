@@ -98,6 +98,10 @@ pub(in crate::redis::cluster) fn recovery_time(
     if times.round_trip > extremes.shortest.client_retry {
         return Err("a connection can take longer than a client waits for it");
     }
+    // After a timeout, a client connects to any node, and then to the owner.
+    if times.round_trip.times(4) > extremes.shortest.client_give_up {
+        return Err("an operation can take longer than a client waits for it");
+    }
     extremes.flapping().map_or(Ok(times.rejoin(SNAPSHOT_MIN)), Err)
 }
 

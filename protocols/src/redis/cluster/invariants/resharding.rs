@@ -4,14 +4,15 @@ use std::collections::BTreeSet;
 
 use sim_engine::{Delivery, Invariant, InvariantInfo, Key, Moment, NodeId, Violation};
 
-use super::evidence::packet;
+use super::evidence::{files, packet};
 use super::{Findings, Step, member, violation};
 use crate::kit::safety;
 use crate::redis::RedisNode;
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::facts::Fact;
+use crate::redis::invariants::slot;
 use crate::redis::message::Message;
-use crate::redis::state::cluster::{Slots, slot_of};
+use crate::redis::state::cluster::{NodesConf, Slots, slot_of};
 use crate::redis::state::{Item, Keyspace};
 use crate::vec_map::VecMap;
 
@@ -27,6 +28,7 @@ pub(super) struct ReshardingKeepsKeys {
     moved: VecMap<(NodeId, Key), Moved>,
     /// The slots whose migration has begun.
     migrated: BTreeSet<u16>,
+    successors: Vec<Successor>,
     /// The message of this step.
     arrival: Option<Arrival>,
     exercised: u64,
@@ -38,6 +40,30 @@ struct Moved {
     item: Item,
     /// The copy with which the source has restarted since.
     old_copy: Option<Item>,
+}
+
+/// What the disk of a node shows about its last promotion.
+#[derive(Clone, Debug, Default)]
+struct Successor {
+    /// Its master, while it is a replica.
+    master: Option<NodeId>,
+    /// The master that it has replaced, and the slots that it has owned since.
+    replaced: Option<(NodeId, Slots)>,
+}
+
+impl Successor {
+    fn note(&mut self, node: NodeId, file: &NodesConf) {
+        let before = std::mem::replace(&mut self.master, file.master(node));
+        if let (Some(before), None) = (before, self.master) {
+            self.replaced = Some((before, file.map.slots(node)));
+        } else if let Some((_, slots)) = &mut self.replaced {
+            *slots = slots.within(&file.map.slots(node));
+        }
+    }
+
+    fn has_taken_over(&self, master: NodeId, slot: u16) -> bool {
+        self.replaced.as_ref().is_some_and(|(node, slots)| *node == master && slots.contains(slot))
+    }
 }
 
 #[derive(Debug)]
@@ -115,7 +141,13 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
             for side in target.into_iter().chain([node]) {
                 self.migrated.extend(side.conf().open.keys());
             }
-            let is_judged = |slot| claim.slots.contains(slot) && self.migrated.contains(&slot);
+            // A replaced master deletes keys if it learns of the failover in parts.
+            let successor = self.successors.get(claim.owner.index());
+            let is_judged = |slot: u16| {
+                claim.slots.contains(slot)
+                    && self.migrated.contains(&slot)
+                    && !successor.is_some_and(|it| it.has_taken_over(delivery.to, slot))
+            };
             let claimed = keys.iter().filter(|(key, _)| is_judged(slot_of(*key)));
             let items = claimed.map(|(key, item)| (key, *item)).collect();
             self.arrival = Some(Arrival::Claim { items });
@@ -128,6 +160,9 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
                 self.migrated.extend(u16::try_from(*slot).ok());
                 self.exercised += 1;
             }
+        }
+        for file in files(look) {
+            slot(&mut self.successors, look.node).note(look.node, file);
         }
         let arrival = self.arrival.take();
         if arrival.is_none() && look.moment != Moment::Boot {

@@ -208,6 +208,7 @@ impl Member {
 
     pub(super) fn unblock(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         while self.transfer.is_none()
+            && !self.server.is_blocked()
             && !self.is_delaying()
             && let Some(request) = self.blocked.pop_front()
         {
