@@ -1,14 +1,16 @@
 //! A decision that one participant has reaches the nodes that can ask for it.
 
-use sim_engine::{Invariant, Look, NodeId, Reads, Violation};
+use sim_engine::{Delivery, Instant, Invariant, Look, Moment, NodeId, Violation};
 
 use super::{DECISIONS_SPREAD, decision_time};
-use crate::atomic_commit::config::{Config, Phases};
+use crate::atomic_commit::config::Phases;
 use crate::atomic_commit::coordinator::Phase;
+use crate::atomic_commit::message::Message;
 use crate::atomic_commit::roles::CommitRole;
 use crate::atomic_commit::state::{Plan, Txn};
 use crate::atomic_commit::{CommitNode, Server};
 use crate::kit::{impairment, round_trip, too_slow};
+use crate::vec_map::VecMap;
 
 type Recovery<'a> = sim_engine::Recovery<'a, CommitNode>;
 
@@ -16,8 +18,25 @@ type Recovery<'a> = sim_engine::Recovery<'a, CommitNode>;
 pub(super) struct DecisionsSpread {
     /// The nodes that could have asked for a decision since the recovery began, and still lack it.
     waiting: Vec<(NodeId, Txn)>,
+    /// By backup and transaction.
+    requests: VecMap<(NodeId, Txn), Requests>,
     suspension: Option<String>,
     exercised: u64,
+}
+
+/// The inquiries that a backup has received since it last sent its own.
+#[derive(Clone, Copy, Debug)]
+struct Requests {
+    since: Instant,
+    /// How many of them came when no round of the backup can have been open any longer.
+    late: u32,
+}
+
+/// The longest round of a backup in `collect_timeout`: inquiries, pre-commits and a margin.
+const LONGEST_ROUND: u64 = 3;
+
+const fn is_backup(role: &CommitRole) -> bool {
+    matches!(role, CommitRole::Coordinator(it) if it.backup)
 }
 
 /// Returns `true` if a participant has the decision, and the inquiries of this node reach it.
@@ -36,10 +55,8 @@ fn can_learn(node: NodeId, plan: &Plan, recovery: &Recovery<'_>) -> bool {
     // A backup discards late replies.
     let is_timely = round_trip(recovery) < config.collect_timeout;
     let has_backup = |peer: NodeId| {
-        recovery.node_list().iter().any(|(id, node_spec)| {
-            matches!(&node_spec.role, CommitRole::Coordinator(it) if it.backup)
-                && are_well(&[node, id, peer])
-        })
+        let mut nodes = recovery.node_list().iter();
+        nodes.any(|(id, node_spec)| is_backup(&node_spec.role) && are_well(&[node, id, peer]))
     };
     let is_asked = |peer: NodeId| {
         config.cooperative && are_well(&[node, peer]) || is_timely && has_backup(peer)
@@ -80,12 +97,45 @@ impl Invariant<CommitNode> for DecisionsSpread {
         DECISIONS_SPREAD.name
     }
 
-    fn reads(&self, _: &Config) -> Reads {
-        Reads::NOTHING
+    fn reads_role(&self, role: &CommitRole) -> bool {
+        is_backup(role)
     }
 
-    fn look(&mut self, _: &Look<'_, CommitNode>) -> Result<(), Violation> {
-        Ok(())
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, CommitNode>) {
+        let Delivery { to, at, .. } = *delivery;
+        let Message::Inquire { plan, .. } = delivery.message else { return };
+        let receiver = delivery.memory(to).and_then(|it| it.server());
+        if !matches!(receiver, Some(Server::Coordinator(it)) if it.is_backup) {
+            return;
+        }
+        let requests =
+            self.requests.entry((to, plan.txn)).or_insert(Requests { since: at, late: 0 });
+        let round = delivery.config().collect_timeout.times(LONGEST_ROUND);
+        if at.since(requests.since) > round && !delivery.machine(to).had_fault(requests.since) {
+            requests.late += 1;
+        }
+    }
+
+    /// A backup that is asked passes the inquiry on, unless it waits for replies.
+    fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
+        if look.moment != Moment::Step {
+            self.requests.retain(|(backup, _), _| *backup != look.node);
+        }
+        for (_, _, message) in look.sent() {
+            if let Message::Inquire { plan, .. } = message {
+                self.requests.remove(&(look.node, plan.txn));
+            }
+        }
+        // A crash can interrupt the step that handles the first late inquiry.
+        let ignored = self.requests.iter().find(|(key, it)| key.0 == look.node && it.late > 1);
+        let Some(((_, txn), _)) = ignored else { return Ok(()) };
+        let name = look.node_list().name(look.node);
+        let why = format!("{name} does not pass on the inquiries about {txn}");
+        Err(Violation::new(why, [look.event]))
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_>) -> Result<(), Violation> {

@@ -9,9 +9,11 @@ use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::Config;
 use crate::atomic_commit::facts::{Fact, Reason};
 use crate::atomic_commit::message::{Message, Vote};
+use crate::atomic_commit::roles::CommitRole;
 use crate::atomic_commit::state::{Decision, Plan};
 
-/// A transaction commits only if every participant voted yes (AC3).
+/// A transaction commits only if every participant voted yes (AC3). Without quorums, only a
+/// participant may infer a decision from the states of the others.
 #[derive(Clone, Debug, Default)]
 pub struct CommitValidity {
     ballots: Vec<Ballot>,
@@ -29,6 +31,25 @@ enum Ballot {
     Open(Arc<Plan>, EventId),
     /// All participants have voted yes.
     AllYes,
+}
+
+/// Skeen's rules of termination are safe only if one node at a time applies them.
+fn check_termination(
+    look: &Look<'_, CommitNode>,
+    fact: &Fact,
+    event: EventId,
+) -> Result<(), Violation> {
+    let Fact::Decided { txn, why: Reason::NonePreCommitted | Reason::SomePreCommitted(_), .. } =
+        fact
+    else {
+        return Ok(());
+    };
+    if !matches!(look.node_list().node_spec(look.node).role, CommitRole::Coordinator(_)) {
+        return Ok(());
+    }
+    let name = look.node_list().name(look.node);
+    let why = format!("{name} terminated {txn}, which only a participant may do without quorums");
+    Err(Violation::new(why, [event]))
 }
 
 impl Invariant<CommitNode> for CommitValidity {
@@ -54,6 +75,7 @@ impl Invariant<CommitNode> for CommitValidity {
                 }
                 Output::Emitted(fact) => fact,
             };
+            check_termination(look, fact, event)?;
             let (Fact::Decided { txn, decision: Decision::Commit, .. }
             | Fact::Done { txn, decision: Decision::Commit, .. }) = fact
             else {

@@ -213,11 +213,10 @@ impl Participant {
         let plan = &prepared.plan;
         let Some(doubt) = self.doubts.get_mut(txn) else { return };
         let config = cx.config();
-        let recovering = doubt.recovering;
-        let Some(inquiry) = doubt.inquiry.as_mut() else { return };
         // Without quorums, the state of a restarted participant proves nothing: the others may have
         // decided while it was down (Bernstein et al. §7.5).
-        let may_decide = !recovering || config.variant == Variant::Quorum;
+        let may_decide = !doubt.recovering;
+        let Some(inquiry) = doubt.inquiry.as_mut() else { return };
         match inquiry.resolve(config, quorums(cx, plan)) {
             Resolution::Decide(decision, why) if may_decide => {
                 self.decide(cx, plan, (decision, why), out);

@@ -305,9 +305,6 @@ impl Participant {
     /// Votes no, or aborts as the last agent, or rejects a pre-commit.
     pub(super) fn refuse(&mut self, cx: &mut Cx<'_>, txn: Txn, why: &'static str, out: &mut Out) {
         let Some(pending) = self.pending.remove(txn) else { return };
-        if pending.waits {
-            out.cancel_timer(Alarm::Lock(txn));
-        }
         if pending.plan.last_agent == Some(self.id) {
             self.decide_as_last_agent(&pending.plan, Err(why), out);
             return self.unlock(cx, txn, &pending.plan, out);

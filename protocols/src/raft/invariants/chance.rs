@@ -4,12 +4,15 @@ use sim_engine::{Invariant, Look, Phase, Reads, Violation};
 
 use super::conditions::{Recovery, outsider};
 use super::timing::Timing;
-use crate::kit::too_slow;
+use crate::kit::{servers, too_slow};
 use crate::raft::RaftNode;
 use crate::raft::config::RaftConfig;
 
 /// The number of terms in a recovery from which its elections count as repeated.
 const REPEATED: u64 = 3;
+
+const ENDLESS_RACES: &str =
+    "a candidate with an old log restarts election timeouts that differ by less than a round trip";
 
 /// Suspends a liveness property that repeated elections have kept from holding, if the settings
 /// make such a series likely and the time limit does not allow for it.
@@ -24,6 +27,15 @@ pub(super) struct UnlessUnlucky<I> {
 
 fn highest_term(recovery: &Recovery<'_>) -> u64 {
     recovery.node_list().ids().map(|id| recovery.durable(id).term).max().unwrap_or(0)
+}
+
+/// True if some recovered server must reject another one as a candidate.
+fn logs_differ(recovery: &Recovery<'_>) -> bool {
+    let recovered = servers(recovery.node_list()).filter(|id| recovery.window.core.contains(id));
+    let logs = recovered.map(|id| &recovery.durable(id).log);
+    let mut ends = logs.map(|log| (log.last_term(), log.last_index()));
+    let first = ends.next();
+    ends.any(|end| Some(end) != first)
 }
 
 impl<I: Invariant<RaftNode>> Invariant<RaftNode> for UnlessUnlucky<I> {
@@ -48,8 +60,12 @@ impl<I: Invariant<RaftNode>> Invariant<RaftNode> for UnlessUnlucky<I> {
         self.has_outsider |= outsider(recovery).is_some();
         let result = self.property.recovery(recovery);
         if result.is_err() && highest_term(recovery) >= self.first_term + REPEATED {
-            let need = Timing::of(recovery).unlucky_election(self.has_outsider);
+            let timing = Timing::of(recovery);
+            let need = timing.unlucky_election(self.has_outsider);
             self.suspension = too_slow("a series of elections", need, recovery.window.length());
+            if self.suspension.is_none() && timing.has_endless_races() && logs_differ(recovery) {
+                self.suspension = Some(ENDLESS_RACES.to_owned());
+            }
         }
         if self.suspension.is_some() { Ok(()) } else { result }
     }

@@ -2,12 +2,15 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Instant, Invariant, InvariantInfo, Look, Moment, NodeId, Violation};
+use sim_engine::{Delivery, Instant, Invariant, InvariantInfo, Look, Moment, NodeId, Violation};
 
 use super::{entry_mut, server};
 use crate::kit::safety;
 use crate::raft::RaftNode;
 use crate::raft::admin::Admin;
+use crate::raft::config::Profile;
+use crate::raft::facts::{Fact, StepDown};
+use crate::raft::message::{AppendReply, AppendResult, Message};
 use crate::raft::server::{Role, Server};
 use crate::raft::state::Membership;
 
@@ -119,6 +122,7 @@ pub(super) struct CommandsTakeEffect {
     orders: Vec<Order>,
     /// The latest configuration in the log of each server.
     latest: Vec<Option<Arc<Membership>>>,
+    departures: Departures,
     exercised: u64,
 }
 
@@ -178,6 +182,81 @@ fn find_fault(
     Some(format!("{name} must not answer `{command}` with a change from {before} to {after}"))
 }
 
+/// Describes a committed change that a leader has not completed: it must leave a joint
+/// configuration, and step down if it is no longer a voter (dissertation 4.2.2 and 4.3).
+fn find_incomplete(leader: &Server, look: &Look<'_, RaftNode>) -> Option<String> {
+    let (index, members) = leader.configs.latest();
+    let is_incomplete = matches!(leader.role, Role::Leader(_))
+        && (members.auto_leave() || !members.is_voter(leader.id))
+        && *index <= leader.commit
+        && leader.durable.is_of_current_term(leader.commit);
+    is_incomplete.then(|| {
+        let name = look.node_list().name(look.node);
+        format!("{name} has committed the change to {members}, but has not completed it")
+    })
+}
+
+/// In etcd a change takes effect when it is applied. A leader must therefore send the commit of its
+/// own removal before it steps down, or the others may need its vote forever.
+#[derive(Clone, Debug, Default)]
+struct Departures {
+    /// The last delivery, if it acknowledges the removal of a leader.
+    acknowledgment: Option<(NodeId, Instant)>,
+    /// By server: the index of its removal, from the commit until a message has announced it.
+    unannounced: Vec<Option<u64>>,
+}
+
+impl Departures {
+    fn note_delivery(&mut self, delivery: &Delivery<'_, RaftNode>) {
+        let Message::AppendEntriesReply(AppendReply {
+            result: AppendResult::Matches { index, .. },
+            ..
+        }) = delivery.message
+        else {
+            return;
+        };
+        let receiver = delivery.memory(delivery.to).and_then(RaftNode::server);
+        let is_leaving = receiver.is_some_and(|server| {
+            let (removal, members) = server.configs.latest();
+            matches!(server.role, Role::Leader(_))
+                && (server.commit + 1..=*index).contains(removal)
+                && !members.is_voter(server.id)
+        });
+        let is_etcd = delivery.config().profile == Profile::Etcd;
+        self.acknowledgment = (is_etcd && is_leaving).then_some((delivery.to, delivery.at));
+    }
+
+    /// Judges only a commit upon an acknowledgment, whose sender is then known to be in step.
+    fn check(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
+        let is_acknowledged = self.acknowledgment.take() == Some((look.node, look.at));
+        let unannounced = entry_mut(&mut self.unannounced, look.node);
+        let Some(server) = server(look, look.node).filter(|_| look.moment == Moment::Step) else {
+            *unannounced = None;
+            return Ok(());
+        };
+        if is_acknowledged && !look.machine(look.node).was_stalled(look.at) {
+            *unannounced = Some(server.configs.latest().0).filter(|index| *index <= server.commit);
+        }
+        let Some(index) = *unannounced else { return Ok(()) };
+        let announces = |message: &Message| match message {
+            Message::AppendEntries(append) => index <= append.commit,
+            _ => false,
+        };
+        if look.sent().any(|(_, _, message)| announces(message)) {
+            *unannounced = None;
+            return Ok(());
+        }
+        for (event, fact) in look.facts() {
+            if let Fact::SteppedDown { why: StepDown::Removed { .. } } = fact {
+                let name = look.node_list().name(look.node);
+                let why = format!("{name} stepped down without sending the commit of its removal");
+                return Err(Violation::new(why, [event]));
+            }
+        }
+        Ok(())
+    }
+}
+
 impl Invariant<RaftNode> for CommandsTakeEffect {
     fn name(&self) -> &'static str {
         Self::INFO.name
@@ -188,9 +267,21 @@ impl Invariant<RaftNode> for CommandsTakeEffect {
         self.orders.push(Order { at, node, command: command.clone() });
     }
 
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RaftNode>) {
+        self.departures.note_delivery(delivery);
+    }
+
     fn look(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
         let command = self.take_order(look);
+        self.departures.check(look)?;
         let Some(server) = server(look, look.node) else { return Ok(()) };
+        if let Some(why) = find_incomplete(server, look) {
+            return Err(Violation::new(why, [look.event]));
+        }
         let known = entry_mut(&mut self.latest, look.node);
         if let (Some(command), Some(before), Role::Leader(_)) = (command, &*known, &server.role) {
             self.exercised += 1;

@@ -13,7 +13,8 @@ use crate::raft::RaftNode;
 use crate::raft::config::{self, RaftConfig};
 use crate::raft::facts::{Fact, Upkeep};
 use crate::raft::message::Message;
-use crate::raft::server::{HEALTH_INTERVAL, Role, UNHEALTHY};
+use crate::raft::roles::RaftRole;
+use crate::raft::server::{HEALTH_INTERVAL, Role, TOO_FEW_STARTED, UNHEALTHY};
 use crate::vec_map::VecMap;
 
 /// With CheckQuorum, a follower that has a leader ignores candidates (dissertation 4.2.3).
@@ -105,11 +106,14 @@ impl Invariant<RaftNode> for LeaderIsKept {
     }
 }
 
-/// The etcd server calls a cluster unhealthy only if a voter has been silent.
+/// The etcd server calls a cluster unhealthy only if a voter has been silent. It lacks
+/// started members only if a spare server has become a voter, or if there is only one voter.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RefusalsHaveCause {
     /// By leader and peer.
     streams: VecMap<(NodeId, NodeId), Stream>,
+    /// True once a server has had too few voters that count as started.
+    may_lack_members: bool,
     exercised: u64,
 }
 
@@ -149,6 +153,14 @@ impl RefusalsHaveCause {
     }
 }
 
+/// Returns true if this server has only one voter, or one that was no initial member.
+fn may_lack_members(look: &Look<'_, RaftNode>) -> bool {
+    let Some(server) = server(look, look.node) else { return false };
+    let is_spare = |id: &NodeId| matches!(look.node_list().node_spec(*id).role, RaftRole::Spare {});
+    let voters = server.members.voters();
+    voters.len() == 1 || voters.iter().any(is_spare)
+}
+
 impl Invariant<RaftNode> for RefusalsHaveCause {
     fn name(&self) -> &'static str {
         Self::INFO.name
@@ -183,8 +195,18 @@ impl Invariant<RaftNode> for RefusalsHaveCause {
         if look.moment == Moment::Crash {
             self.streams.retain(|(leader, _), _| *leader != look.node);
         }
+        self.may_lack_members = self.may_lack_members || may_lack_members(look);
         for (event, fact) in look.facts() {
             match fact {
+                Fact::Upkeep(Upkeep::AdminRefused { what, why }) if *why == TOO_FEW_STARTED => {
+                    self.exercised += 1;
+                    if !self.may_lack_members {
+                        let name = look.node_list().name(look.node);
+                        let why =
+                            format!("{name} refused `{what}`, although all voters have started");
+                        return Err(Violation::new(why, [event]));
+                    }
+                }
                 Fact::Upkeep(Upkeep::AdminRefused { what, why }) if *why == UNHEALTHY => {
                     self.exercised += 1;
                     if self.is_healthy(look) {

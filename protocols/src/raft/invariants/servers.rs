@@ -2,16 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{EventId, Invariant, Look, Moment, Reads, Violation};
+use sim_engine::{Delivery, EventId, Instant, Invariant, Look, Moment, Reads, Violation};
 
 use super::{entry_mut, server};
-use crate::raft::config::RaftConfig;
+use crate::raft::config::{Profile, RaftConfig};
 use crate::raft::message::Message;
 use crate::raft::state::Delta;
 use crate::raft::{RaftNode, topics};
 
 /// The term that a server sends never decreases, even after a crash. Its commit index and applied
-/// index never decrease within an incarnation.
+/// index never decrease within an incarnation. A rejected candidate does not stay behind the term
+/// of the voter, or its later requests would be rejected, too.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Monotonicity {
     seen: Vec<Seen>,
@@ -26,6 +27,8 @@ struct Seen {
     term: u64,
     commit: u64,
     applied: u64,
+    /// The term and the time of the last rejection, until the server's term is compared with it.
+    rejection: Option<(u64, Instant)>,
 }
 
 impl Invariant<RaftNode> for Monotonicity {
@@ -37,6 +40,23 @@ impl Invariant<RaftNode> for Monotonicity {
         Reads::facts(topics::ROLES.and(topics::COMMITS).and(topics::APPLIES))
             .and(Reads::messages(topics::TERMS))
             .and(Reads::INCARNATIONS)
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RaftNode>) {
+        let (Message::RequestVoteReply(vote) | Message::PreVoteReply(vote)) = delivery.message
+        else {
+            return;
+        };
+        // etcd drops the messages of some senders.
+        let is_processed = delivery.config().profile == Profile::Paper
+            && delivery.memory(delivery.to).and_then(RaftNode::server).is_some();
+        if !vote.granted && is_processed {
+            entry_mut(&mut self.seen, delivery.to).rejection = Some((vote.term, delivery.at));
+        }
     }
 
     fn look(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
@@ -72,6 +92,14 @@ impl Invariant<RaftNode> for Monotonicity {
                 seen.commit,
                 seen.applied
             );
+            return Err(Violation::new(why, [look.event]));
+        }
+        if let Some((term, at)) = seen.rejection.take()
+            && now.0 < term
+            && !look.machine(look.node).was_stalled(at)
+        {
+            let name = name();
+            let why = format!("{name} did not adopt term {term} of a voter that rejected it");
             return Err(Violation::new(why, [look.event]));
         }
         (seen.term, seen.commit, seen.applied) = now;

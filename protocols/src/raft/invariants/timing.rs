@@ -75,8 +75,7 @@ impl<'a> Timing<'a> {
                 ),
             });
         }
-        let ticks = |length: Duration| length.as_nanos().checked_div(config.tick.as_nanos());
-        if config.tick > Duration::ZERO && ticks(least) == ticks(config.election_timeout.max) {
+        if least + config.tick > config.election_timeout.max {
             return Some(Obstacle::plain("all election timeouts have the same number of ticks"));
         }
         if self.link.loss > 0 && config.stream_timeout().is_some() {
@@ -119,10 +118,20 @@ impl<'a> Timing<'a> {
         let spread =
             config.election_timeout.max.as_nanos() - config.election_timeout.min.as_nanos();
         let rivals = request.times(self.servers).as_nanos().checked_div(spread).unwrap_or(0);
-        // With ticks, a higher term restarts the timeout even if the vote is rejected.
-        let restarts_timeouts = config.tick > Duration::ZERO && !config.pre_vote;
-        let races = if restarts_timeouts { RACES } else { 0 };
+        let races = if self.restarts_timeouts() { RACES } else { 0 };
         self.usual_election().times(1 + rivals + races + u64::from(has_outsider))
+    }
+
+    /// With ticks, a higher term restarts the timeout even if the vote is rejected.
+    fn restarts_timeouts(&self) -> bool {
+        self.config.tick > Duration::ZERO && !self.config.pre_vote
+    }
+
+    /// True if a candidate that cannot win may stay ahead forever. A server whose timeout it has
+    /// restarted wins only with a timeout that is shorter by a round trip.
+    pub(super) fn has_endless_races(&self) -> bool {
+        let timeout = self.config.election_timeout;
+        self.restarts_timeouts() && timeout.min + self.round() >= timeout.max
     }
 
     /// The time for an election and for a client to find the leader, or why neither is guaranteed.

@@ -15,7 +15,7 @@ pub(in crate::raft) const HEALTH_INTERVAL: Duration = Duration::secs(5);
 const REMOVAL_DELAY: Duration = Duration::secs(1);
 
 pub(in crate::raft) const UNHEALTHY: &str = "etcdserver: unhealthy cluster";
-const TOO_FEW_STARTED: &str =
+pub(in crate::raft) const TOO_FEW_STARTED: &str =
     "etcdserver: re-configuration failed due to not enough started members";
 
 impl Server {

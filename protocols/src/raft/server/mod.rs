@@ -25,7 +25,7 @@ pub use progress::{Leadership, Progress, ProgressState};
 pub use reads::{ClientReads, ReadQueue, ReadRequest, Requester};
 pub use reconfigure::Configs;
 
-pub(super) use member_checks::{HEALTH_INTERVAL, UNHEALTHY};
+pub(super) use member_checks::{HEALTH_INTERVAL, TOO_FEW_STARTED, UNHEALTHY};
 
 use std::sync::Arc;
 

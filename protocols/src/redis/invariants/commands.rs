@@ -21,8 +21,8 @@ use crate::redis::{Fact, MasterLink, ProcessFact, RedisNode};
 pub(in crate::redis) const COMMANDS_TAKE_EFFECT: InvariantInfo = InvariantInfo {
     name: "commands-take-effect",
     kind: InvariantKind::Liveness,
-    statement: "REPLICAOF, CONFIG SET and SHUTDOWN take effect; after a recovery, a server stops \
-                writes only for as long as a command or a disk error requires",
+    statement: "commands such as REPLICAOF, CONFIG SET and SHUTDOWN take effect; after a recovery, \
+                a server stops writes only for as long as a command or a disk error requires",
     short: "commands take effect, and pauses end",
 };
 
@@ -54,7 +54,7 @@ struct Orders {
     /// The first `SHUTDOWN`, unless the server has refused one.
     shutdown_at: Option<Instant>,
     has_shutdown: bool,
-    /// Those that change a role or settings, with the beginning of their replies.
+    /// Those whose effect is checked, with the beginning of their replies.
     changes: Vec<(String, Admin)>,
     answers: Answers,
     /// The writes that its snapshot lacked at the begin of the recovery.
@@ -169,7 +169,27 @@ fn is_in_effect(look: &Look<'_, RedisNode>, server: &Server, command: &Admin) ->
             let config = own_config(look);
             changes.apply(&config) == Ok(config)
         }
+        Admin::Line(AdminLine { order: Order::Pause(paused, _), .. }) => {
+            server.paused_commands() >= Some(*paused)
+        }
+        Admin::Line(AdminLine { order: Order::Unpause, .. }) => server.paused_commands().is_none(),
+        Admin::Line(AdminLine { order: Order::AbortFailover, .. }) => {
+            !server.is_failing_over() && followed.is_none()
+        }
+        Admin::KillReplicas {} => server.replicas().is_empty(),
         _ => true,
+    }
+}
+
+/// Returns `true` if [`is_in_effect`] knows the state that a command asks for.
+const fn has_known_effect(command: &Admin) -> bool {
+    match command {
+        Admin::Replicaof { .. } | Admin::ReplicaofNoOne {} | Admin::KillReplicas {} => true,
+        Admin::Line(AdminLine { order, .. }) => matches!(
+            order,
+            Order::Configure(_) | Order::Pause(..) | Order::Unpause | Order::AbortFailover
+        ),
+        _ => false,
     }
 }
 
@@ -182,12 +202,10 @@ impl Orders {
             self.has_shutdown = true;
             self.saves += 1;
         }
+        if has_known_effect(command) {
+            self.changes.push((format!("{command} => "), command.clone()));
+        }
         match command {
-            Admin::Replicaof { .. }
-            | Admin::ReplicaofNoOne {}
-            | Admin::Line(AdminLine { order: Order::Configure(_), .. }) => {
-                self.changes.push((format!("{command} => "), command.clone()));
-            }
             Admin::Slow { takes: length, .. }
             | Admin::Line(AdminLine {
                 order: Order::Sleep(length) | Order::Pause(Paused::All, length),

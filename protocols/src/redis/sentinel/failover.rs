@@ -130,10 +130,6 @@ impl Sentinel {
         // The pause before the next attempt counts from the start of this one.
         let started_at = self.failover.started_at;
         self.failover = Failover { started_at, ..Failover::new(now) };
-        for replica in &mut self.replicas {
-            replica.reconfiguration = Reconfiguration::None;
-            replica.is_given_up = false;
-        }
     }
 
     pub(super) fn continue_failover(&mut self, cx: &mut Cx<'_>, now: Instant, out: &mut Out) {

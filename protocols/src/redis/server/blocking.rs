@@ -113,15 +113,13 @@ impl Server {
             return Turn::Process(event);
         }
         blocking.last_delay = Some(cx.monotonic());
+        let is_running = |task: &mut Task| matches!(task, Task::Running(_));
         let turn = match event {
             // Other threads and processes write the files.
             Event::Synced(_) | Event::DiskFailed => Turn::Process(event),
-            Event::Timer(Timer::Unblock) => match blocking.task.take() {
+            Event::Timer(Timer::Unblock) => match blocking.task.take_if(is_running) {
                 Some(Task::Running(admin)) => Turn::Complete(admin),
-                other => {
-                    blocking.task = other;
-                    Turn::Wait
-                }
+                Some(Task::Syncing(..)) | None => Turn::Wait,
             },
             Event::Timer(Timer::Inbox) if is_blocked => return Turn::Wait,
             Event::Timer(Timer::Inbox) => {

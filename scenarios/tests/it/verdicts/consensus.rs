@@ -201,3 +201,19 @@ fn member_with_an_old_configuration_can_outrun_the_candidates_of_etcd() {
     let folder = with_regression("raft-member-outruns-the-candidates");
     assert_result(&folder, "s.json --format json", 0, "n5 has old members and keeps the voters");
 }
+
+#[test]
+fn timeouts_in_ticks_that_cannot_decide_an_election_are_named() {
+    let steps = [
+        json!({"at": "400ms", "do": {"crash": {"node": "n1"}}}),
+        json!({"at": "410ms", "do": {"recover": {"node": ["n2", "n3"], "within": "2500ms"}}}),
+    ];
+    // Both bounds are in different ticks, but only the lower one can be drawn.
+    let config = json!({"tick": "20ms", "election_timeout": {"min": "150ms", "max": "160ms"}});
+    assert_result(&with_raft(&config, &steps), "s.json", 0, "the same number of ticks");
+}
+
+#[test]
+fn a_race_that_no_eligible_candidate_can_win_is_named() {
+    assert_result(&with_regression("raft-endless-race"), "s.json", 0, "with an old log");
+}

@@ -209,7 +209,11 @@ impl<'a, 'b> Case<'a, 'b> {
         let changes_all = self.before.map.owners(slots).all(|old| old.is_some() != owner.is_some());
         let is_done =
             |slot: &u16| self.after.map.owner(*slot) == owner && !self.after.is_importing(*slot);
-        (changes_all && distinct.len() == slots.len()).then(|| distinct.iter().all(is_done))
+        let keeps_others = self.before.open.iter().all(|(slot, migration)| {
+            distinct.contains(slot) || self.after.open.get(slot) == Some(migration)
+        });
+        let has_effect = distinct.iter().all(is_done) && keeps_others;
+        (changes_all && distinct.len() == slots.len()).then_some(has_effect)
     }
 
     /// Returns whether `SETSLOT` has taken effect; `None` if it is invalid.

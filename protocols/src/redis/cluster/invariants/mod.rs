@@ -13,6 +13,7 @@ mod failures;
 mod handovers;
 mod health;
 mod keys;
+mod manual;
 mod recovery;
 mod redirects;
 mod rejoin;

@@ -7,6 +7,7 @@ use sim_engine::{
 use super::duties::{Case, Duty};
 use super::earlier::Earlier;
 use super::evidence::Output;
+use super::manual::ManualFailovers;
 use super::{Step, member, violation};
 use crate::kit::safety;
 use crate::redis::RedisNode;
@@ -25,6 +26,7 @@ pub(super) struct RepliesFollowTables {
     requests: Vec<Option<Request>>,
     /// The replies of each node that wait for its disk, oldest first.
     debts: Vec<Vec<Debt>>,
+    failovers: ManualFailovers,
     exercised: u64,
 }
 
@@ -104,6 +106,7 @@ impl Invariant<RedisNode> for RepliesFollowTables {
     }
 
     fn commanded(&mut self, _: Instant, node: NodeId, admin: &Admin) {
+        self.failovers.commanded(node);
         if let Admin::Run(command) | Admin::Cli(CommandLine { command, .. }) = admin {
             let caller = Caller::Administrator(admin.to_string());
             let request = Request { caller, command: command.clone(), copies: Vec::new() };
@@ -112,6 +115,7 @@ impl Invariant<RedisNode> for RepliesFollowTables {
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        self.failovers.delivered(delivery);
         let Message::Command { number, command } = delivery.message else { return };
         let Some(node) = member(delivery.memory(delivery.to)) else { return };
         let restored = delivery.message.restored().iter();
@@ -124,6 +128,7 @@ impl Invariant<RedisNode> for RepliesFollowTables {
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
         let request = slot(&mut self.requests, look.node).take();
         let debt = request.and_then(|it| self.debt(look, it));
+        let failover = self.failovers.look(look, self.earlier.of(look).is_some());
         self.earlier.note(look);
         let debts = slot(&mut self.debts, look.node);
         if look.moment == Moment::Boot {
@@ -142,7 +147,7 @@ impl Invariant<RedisNode> for RepliesFollowTables {
                 return Err(violation(look, released.id, what));
             }
         }
-        Ok(())
+        failover
     }
 
     fn exercised(&self) -> u64 {

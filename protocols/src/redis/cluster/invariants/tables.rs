@@ -26,6 +26,8 @@ const BAN: Duration = Duration::secs(60);
 pub(super) struct TablesFollowMessages {
     earlier: Earlier,
     arrival: Option<Arrival>,
+    /// The delivery of a `FAIL` from a known node, and the node that it names.
+    failure: Option<(EventId, NodeId)>,
     bans: Vec<Ban>,
     exercised: u64,
 }
@@ -103,6 +105,14 @@ impl Arrival {
     }
 }
 
+/// Returns the node that a delivery obliges its receiver to mark FAIL.
+fn failed_node(delivery: &Delivery<'_, RedisNode>) -> Option<NodeId> {
+    let Message::Fail(peer) = *delivery.message else { return None };
+    let node = member(delivery.memory(delivery.to)).filter(|it| !it.server.is_starting())?;
+    let are_known = node.conf().knows(delivery.from) && node.conf().knows(peer);
+    (are_known && peer != delivery.to).then_some(peer)
+}
+
 /// Returns what no table may contain.
 fn flaw(id: NodeId, table: &NodesConf) -> Option<&'static str> {
     let master = table.master(id);
@@ -140,8 +150,9 @@ impl TablesFollowMessages {
     pub(super) const INFO: InvariantInfo = safety(
         "tables-follow-messages",
         "tables follow the messages",
-        "a node adopts the role, epochs and newer claims in a message, keeps the nodes that it \
-         relies on, and obeys CLUSTER FORGET; a replica migrates only if its master can spare it",
+        "a node adopts the role, epochs, newer claims and FAIL in a message, keeps the nodes that \
+         it relies on, and obeys CLUSTER FORGET; a replica migrates only if its master can spare \
+         it",
     );
 
     fn check_arrival(&self, look: &Step<'_>, arrival: &Arrival) -> Option<&'static str> {
@@ -166,6 +177,12 @@ impl TablesFollowMessages {
         } else {
             None
         }
+    }
+
+    fn check_failure(&self, look: &Step<'_>, peer: NodeId) -> Option<&'static str> {
+        self.earlier.of(look)?;
+        let node = member(look.memory(look.node)).filter(|it| !it.has_backlog())?;
+        (!node.fail.contains_key(&peer)).then_some("ignores a FAIL message")
     }
 
     fn check_facts(&mut self, look: &Step<'_>) -> Result<(), Violation> {
@@ -199,6 +216,7 @@ impl Invariant<RedisNode> for TablesFollowMessages {
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         self.arrival = Arrival::of(delivery);
+        self.failure = failed_node(delivery).map(|peer| (delivery.event, peer));
     }
 
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
@@ -207,7 +225,9 @@ impl Invariant<RedisNode> for TablesFollowMessages {
         }
         self.check_facts(look)?;
         let arrival = self.arrival.take().filter(|it| it.event == look.event);
+        let failure = self.failure.take().filter(|(event, _)| *event == look.event);
         let mut fault = arrival.and_then(|it| self.check_arrival(look, &it));
+        fault = fault.or_else(|| self.check_failure(look, failure?.1));
         if self.earlier.note(look)
             && let Some(node) = member(look.memory(look.node))
         {

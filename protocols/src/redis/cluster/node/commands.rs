@@ -156,6 +156,7 @@ fn slot_by_last_brace(key: Key) -> u16 {
 
 impl Member {
     pub(super) fn on_request(&mut self, cx: &mut Cx<'_>, request: Request, out: &mut Out) {
+        assert!(!self.server.is_blocked(), "a server executes one command at a time");
         if self.transfer.is_some() || self.delays(cx, &request) {
             return self.blocked.push_back(request);
         }

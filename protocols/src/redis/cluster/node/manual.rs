@@ -32,16 +32,26 @@ enum Phase {
 
 impl Member {
     /// The replica for which this master postpones writes.
-    pub(super) fn successor(&self) -> Option<NodeId> {
+    pub(in crate::redis::cluster) fn successor(&self) -> Option<NodeId> {
         if let Phase::Paused(replica) = self.manual?.phase { Some(replica) } else { None }
     }
 
-    pub(super) fn is_paused(&self) -> bool {
+    pub(in crate::redis::cluster) fn is_paused(&self) -> bool {
         self.successor().is_some()
     }
 
+    /// Returns `true` if this replica waits for the offset of its master.
+    pub(in crate::redis::cluster) fn awaits_offset(&self) -> bool {
+        self.manual.is_some_and(|it| it.phase == Phase::Requested)
+    }
+
+    /// Returns `true` if this replica knows the offset of its master, but has not reached it.
+    pub(in crate::redis::cluster) fn is_catching_up(&self) -> bool {
+        self.manual.is_some_and(|it| matches!(it.phase, Phase::CatchingUp(_)))
+    }
+
     /// Returns `true` if an election needs no FAIL.
-    pub(super) fn is_forced(&self) -> bool {
+    pub(in crate::redis::cluster) fn is_forced(&self) -> bool {
         self.manual.is_some_and(|it| it.phase == Phase::Ready)
     }
 

@@ -35,7 +35,7 @@ pub(super) struct Ping {
 }
 
 impl Member {
-    pub(super) fn is_connected(&self, peer: NodeId) -> bool {
+    pub(in crate::redis::cluster) fn is_connected(&self, peer: NodeId) -> bool {
         !self.is_small() || self.links.get(&peer).is_some_and(|link| link.is_up)
     }
 

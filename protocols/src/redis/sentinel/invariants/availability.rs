@@ -185,11 +185,14 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         if is_overruled && self.lacks_replica && overlap.is_none() && is_hopeless() {
             return Err(violation.exempt_if(true, OVERRULED));
         }
+        // A clock that has gone back stops `INFO`, so a Sentinel can judge by an old reply.
+        let has_wrong_times = |node| end.machine(node).had_clock_fault(Instant::default());
+        let is_proved = || is_hopeless() || current().any(|(node, _)| has_wrong_times(node));
         let address = end.node_list().address(sentinel.master().node);
-        if sentinel.master().link.address != address && exclusions.is_some() {
+        if sentinel.master().link.address != address && exclusions.is_some() && is_proved() {
             return Err(violation.exempt_if(true, MOVED));
         }
-        if self.left_out.contains(&sentinel.master().node) && self.lacks_replica {
+        if self.left_out.contains(&sentinel.master().node) && self.lacks_replica && is_proved() {
             return Err(violation.exempt_if(true, TOO_OLD));
         }
         // `silence-is-noticed` compares that number with the commands that were sent.

@@ -5,11 +5,14 @@ use sim_engine::{
     NodeId, Reads, Violation,
 };
 
-use super::opinions::TILT_TRIGGER;
+use super::emitter;
+use super::opinions::{TILT_TRIGGER, says_down};
 use super::replies::{Replies, Stamp};
+use crate::kit::quorum::majority;
 use crate::redis::RedisNode;
+use crate::redis::admin::{Admin, SentinelAdmin};
 use crate::redis::config::RedisConfig;
-use crate::redis::events::{OPINIONS, SentinelEvent};
+use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::{has_waited, own_config, slot};
 use crate::redis::message::Message;
@@ -21,7 +24,7 @@ pub(super) const ODOWN_NEEDS_QUORUM: InvariantInfo = InvariantInfo {
     name: "odown-needs-quorum",
     kind: InvariantKind::Safety,
     statement: "ODOWN requires that the quorum of Sentinels considered the master down in the last \
-                5 s",
+                5 s; SENTINEL CKQUORUM says whether enough of them are up",
     short: "ODOWN needs recent answers",
 };
 
@@ -69,7 +72,7 @@ impl OdownAnswers {
             !machine.had_clock_fault(pong.at) && look.at.since(pong.at) <= config.down_after
         };
         let is_replica = heard.report.is_some_and(|report| !report.is_master);
-        let may_reboot = config.master_reboot_down_after > Duration::ZERO;
+        let may_reboot = config.master_reboot_down_after > Duration::ZERO && heard.awaits_pong;
         heard.pong.is_some_and(is_recent) && !is_replica && !may_reboot
     }
 
@@ -107,13 +110,43 @@ impl OdownAnswers {
     }
 }
 
+/// A Sentinel agrees only if it considers a server down itself.
+fn check_answers(look: &Look<'_, RedisNode>) -> Result<(), Violation> {
+    for (event, _, _) in look.sent().filter(|(_, _, message)| says_down(message)) {
+        let Some(sentinel) = emitter(look, event) else { continue };
+        if !sentinel.instances().any(|it| it.kind != SubjectKind::Sentinel && it.is_down()) {
+            let name = look.node_list().name(look.node);
+            let why = format!("{name} answers that the master is down, without SDOWN");
+            return Err(Violation::new(why, [event]));
+        }
+    }
+    Ok(())
+}
+
+/// `SENTINEL CKQUORUM` succeeds exactly if the quorum and a majority are up.
+fn check_ckquorum(
+    look: &Look<'_, RedisNode>,
+    event: EventId,
+    reply: &str,
+) -> Result<(), Violation> {
+    let Some(sentinel) = emitter(look, event) else { return Ok(()) };
+    let usable = 1 + sentinel.peers().iter().filter(|peer| !peer.instance.is_down()).count();
+    let quorum = usize::try_from(own_config(look).sentinel.quorum).unwrap_or(usize::MAX);
+    let is_enough = usable >= majority(sentinel.voters()).max(quorum);
+    if reply.starts_with("OK") == is_enough {
+        return Ok(());
+    }
+    let name = look.node_list().name(look.node);
+    Err(Violation::new(format!("{name} gives a wrong reply to SENTINEL CKQUORUM"), [event]))
+}
+
 impl Invariant<RedisNode> for OdownAnswers {
     fn name(&self) -> &'static str {
         ODOWN_NEEDS_QUORUM.name
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::facts(OPINIONS).and(Reads::INCARNATIONS)
+        Reads::FACTS.and(Reads::MESSAGES).and(Reads::INCARNATIONS)
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -144,11 +177,19 @@ impl Invariant<RedisNode> for OdownAnswers {
             self.replies.forget(look.node);
         }
         for (event, fact) in look.facts() {
-            if let Fact::Sentinel(SentinelEvent::ObjectivelyDown { of, .. }) = fact {
-                self.check(look, event, *of)?;
+            match fact {
+                Fact::Sentinel(SentinelEvent::ObjectivelyDown { of, .. }) => {
+                    self.check(look, event, *of)?;
+                }
+                Fact::Sentinel(SentinelEvent::Reply { command, reply })
+                    if *command == Admin::Sentinel(SentinelAdmin::Ckquorum).to_string() =>
+                {
+                    check_ckquorum(look, event, reply)?;
+                }
+                _ => {}
             }
         }
-        Ok(())
+        check_answers(look)
     }
 
     fn exercised(&self) -> u64 {

@@ -117,6 +117,6 @@ const fn is_decision(fact: &Fact) -> bool {
     )
 }
 
-const fn says_down(message: &Message) -> bool {
+pub(super) const fn says_down(message: &Message) -> bool {
     matches!(message, Message::Reply { reply: Reply::MasterDown { is_down: true, .. }, .. })
 }

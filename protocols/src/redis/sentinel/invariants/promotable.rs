@@ -10,6 +10,9 @@ use crate::redis::invariants::server;
 use crate::redis::roles::servers;
 use crate::redis::sentinel::Sentinel;
 
+/// `INFO` has the time without a master in whole seconds, which can be up to this much too long.
+const ROUNDING: Duration = Duration::secs(1);
+
 /// Returns `true` if a server meets the rules of `sentinelSelectSlave` for this Sentinel.
 pub(super) fn has_candidate(end: &End<'_, RedisNode>, sentinel: &Sentinel, pongs: &Pongs) -> bool {
     let master = sentinel.master();
@@ -22,7 +25,8 @@ pub(super) fn has_candidate(end: &End<'_, RedisNode>, sentinel: &Sentinel, pongs
         let Some(replica) = server(end.memory(node)) else { return false };
         let is_reachable = end.at.since(pongs.last(sentinel.id, node)) <= PONG_AGE;
         let clock = end.machine(node).time_of_day;
-        let is_stale = replica.stream_lost_at().is_some_and(|at| clock.since(at) > link_limit);
+        let is_old = |at| clock.since(at) + ROUNDING > link_limit;
+        let is_stale = replica.stream_lost_at().is_some_and(is_old);
         is_reachable && !is_stale && settings(end, node).replica_priority > 0
     })
 }

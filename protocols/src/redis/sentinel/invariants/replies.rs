@@ -22,6 +22,8 @@ pub(super) struct Heard {
     /// The last valid reply to a ping.
     pub(super) pong: Option<Stamp>,
     pub(super) report: Option<Report>,
+    /// Whether `INFO` has shown a new run ID since the last `PONG`.
+    pub(super) awaits_pong: bool,
 }
 
 /// When a reply arrived.
@@ -66,10 +68,13 @@ impl Replies {
         };
         match reply {
             _ if is_pong(delivery.message) => {
-                self.of(delivery.to, delivery.from).pong = Some(stamp());
+                let heard = self.of(delivery.to, delivery.from);
+                heard.pong = Some(stamp());
+                heard.awaits_pong &= !matches!(reply, Reply::Pong);
             }
             Reply::Info(info) => {
                 let heard = self.of(delivery.to, delivery.from);
+                heard.awaits_pong |= heard.report.is_none_or(|last| last.run_id != info.run_id);
                 // A master reports no priority and no offset.
                 let known = sentinel(delivery.memory(delivery.to))
                     .and_then(|sentinel| sentinel.instances().find(|it| it.node == delivery.from));

@@ -114,7 +114,7 @@ impl SelectedReplicas {
 
     /// Returns the report of a replica that the Sentinel must take into account.
     fn candidate(&mut self, sentinel: NodeId, replica: NodeId, limits: Limits) -> Option<Report> {
-        let Heard { pong, report } = *self.replies.of(sentinel, replica);
+        let Heard { pong, report, .. } = *self.replies.of(sentinel, replica);
         let (pong, report) = pong.zip(report)?;
         let view = slot(&mut self.views, sentinel);
         let (since, _) = view.since?;
@@ -126,7 +126,7 @@ impl SelectedReplicas {
 
     /// Returns the report of the selected replica if the Sentinel may promote it.
     fn permitted(&mut self, sentinel: NodeId, replica: NodeId, limits: Limits) -> Option<Report> {
-        let Heard { pong, report } = *self.replies.of(sentinel, replica);
+        let Heard { pong, report, .. } = *self.replies.of(sentinel, replica);
         let view = slot(&mut self.views, sentinel);
         // An instance counts as available when the Sentinel begins to monitor it.
         let available = pong.map(|pong| pong.local).max(view.since.map(|(_, at)| at))?;
