@@ -7,6 +7,7 @@ use crate::kit::{RecoveryInvariant, connection_fault, node_fault};
 use crate::redis::config::{AppendFsync, RedisConfig, transfer_time};
 use crate::redis::own_config::Extremes;
 use crate::redis::roles::{RedisRole, servers};
+use crate::redis::server::Hold;
 use crate::redis::state::Refusal;
 use crate::redis::{MasterLink, RedisNode, Server};
 
@@ -121,6 +122,7 @@ pub(in crate::redis) fn server_fault(recovery: &Recovery<'_, RedisNode>) -> Opti
         let config = recovery.config().of_node(&node_spec.role, recovery.memory(id));
         let is_old = |link: &MasterLink| link.address < node_list.address(link.node());
         let delayed_for = server.last_delay().map(|at| recovery.machine(id).monotonic.since(at));
+        let runs_script = server.hold() == Some(Hold::Script);
         let what = if has_proved_disk_error(node_list, id, server, &config) {
             "has not saved since a disk error"
         } else if is_slowed_by_log(&config, recovery) {
@@ -131,7 +133,7 @@ pub(in crate::redis) fn server_fault(recovery: &Recovery<'_, RedisNode>) -> Opti
             "is paused by CLIENT PAUSE"
         } else if server.master().is_some_and(is_old) {
             "has an old address of its master"
-        } else if delayed_for.is_some_and(|time| time < recovered_for) {
+        } else if runs_script || delayed_for.is_some_and(|time| time < recovered_for) {
             "was blocked by a command"
         } else {
             return None;

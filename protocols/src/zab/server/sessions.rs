@@ -29,6 +29,7 @@ struct Entry {
 impl Sessions {
     /// A new leader grants every session its whole timeout.
     pub(super) fn restart(&mut self, cx: &Cx<'_>, tree: &Tree) {
+        self.open.clear();
         for (session, timeout) in tree.sessions() {
             self.add(cx, *session, *timeout, None);
         }

@@ -19,6 +19,7 @@ use crate::kit::{RecoveryInvariant, RecoveryWatch, liveness};
 use crate::redis::admin::Admin;
 use crate::redis::cluster::node::count;
 use crate::redis::invariants::slot;
+use crate::redis::message::Message;
 use crate::redis::state::cluster::{SLOTS, Slots};
 use crate::redis::{RedisConfig, RedisNode};
 
@@ -53,15 +54,15 @@ const UNANNOUNCED: &str = "a node keeps a slot with its former owner until the n
 const ABANDONED: &str = "the source of a migration can take a slot back before it gives it up \
                          (Redis, cluster.c, clusterUpdateSlotsConfigWith)";
 
-const OVERTAKEN: &str = "an old packet makes a master a replica, and no UPDATE of its epoch corrects \
-                         that (Redis, cluster.c, clusterProcessPacket)";
+const LATE_WIN: &str = "a replica can win an old election after it has learned a later epoch, and \
+                        ignores an UPDATE of that epoch (Redis, cluster.c, clusterProcessPacket)";
 
 #[derive(Debug, Default)]
 pub(super) struct ViewsConverge {
     /// The claims of each master, with the nodes at which each was its last since their start.
     claims: Vec<Vec<(Slots, NodeSet)>>,
-    /// For each node, those at which its last packet was one of a replica.
-    seen_as_replica: Vec<NodeSet>,
+    /// The epochs in which each node has asked for votes.
+    elections: Vec<Vec<u32>>,
     deletions: Deletions,
     handovers: Handovers,
 }
@@ -83,19 +84,22 @@ impl ViewsConverge {
         !recovery.is_up(owner) && is_on_disk && !has_arrived
     }
 
-    /// Returns `true` if a node is down with the slot on its disk, and the observer knows its
-    /// epoch, but got a packet from its time as a replica last. The observer then ignores `UPDATE`.
-    fn is_overtaken(
+    /// Returns `true` if a master has its epoch from votes, and knows the later epoch of a node that
+    /// is down with the slot on its disk. Only a packet of that node would correct it.
+    fn has_won_late(
         &self,
-        observer: NodeId,
+        master: NodeId,
         owner: NodeId,
         slot: u16,
         recovery: &Recovery<'_, RedisNode>,
     ) -> bool {
-        let epoch = recovery.durable(observer).nodes.config_epoch(owner);
-        let receivers = self.seen_as_replica.get(owner.index());
-        is_lost_rival(owner, slot, epoch, recovery)
-            && receivers.is_some_and(|receivers| receivers.contains(observer))
+        let file = &recovery.durable(master).nodes;
+        let own = file.config_epoch(master);
+        let later = file.config_epoch(owner);
+        let elections = self.elections.get(master.index());
+        own < later
+            && is_lost_rival(owner, slot, later, recovery)
+            && elections.is_some_and(|epochs| epochs.contains(&own))
     }
 }
 
@@ -120,14 +124,14 @@ impl Condition for ViewsConverge {
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         self.handovers.delivered(delivery);
+        if let Message::AuthRequest(request) = delivery.message {
+            slot(&mut self.elections, delivery.from).push(request.current_epoch);
+        }
         let Some(packet) = packet(delivery.message) else { return };
         // A replica only repeats the claim of its master, and no node adopts that.
-        let receivers = slot(&mut self.seen_as_replica, delivery.from);
         if !packet.header.is_master {
-            receivers.insert(delivery.to);
             return;
         }
-        receivers.remove(delivery.to);
         let claimed = &packet.header.claim.slots;
         let claims = slot(&mut self.claims, delivery.from);
         if claims.iter().all(|(slots, _)| slots != claimed) {
@@ -217,11 +221,11 @@ impl Condition for ViewsConverge {
                     let is_unresolved = owner.is_some_and(|owner| {
                         part.clone().all(|slot| is_lost_rival(owner, slot, epoch, recovery))
                     });
-                    let is_overtaken = owner.is_some_and(|owner| {
-                        part.clone().all(|slot| self.is_overtaken(*id, owner, slot, recovery))
+                    let is_late = owner.is_some_and(|owner| {
+                        part.clone().all(|slot| self.has_won_late(*id, owner, slot, recovery))
                     });
-                    if is_overtaken && !is_unresolved {
-                        findings.extend([wrong("slots").exempt_if(true, OVERTAKEN)]);
+                    if is_late {
+                        findings.extend([wrong("slots").exempt_if(true, LATE_WIN)]);
                         continue;
                     }
                     if part.all(|slot| conf.is_importing(slot)) {

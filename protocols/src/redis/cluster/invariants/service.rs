@@ -128,13 +128,15 @@ fn unserved_slot(recovery: &Recovery<'_, RedisNode>, may_have_gaps: bool) -> Opt
             views.iter().any(|(other, own)| own.conf().map.slots(*other) != conf.map.slots(*other))
         };
         let keeps_fail = view.fail.keys().any(|peer| recovery.is_up(*peer));
-        let has_gap = may_have_gaps && conf.map.parts(0..SLOTS).any(|(_, owner)| owner.is_none());
+        let is_member = !is_alone(*id, view, recovery);
+        let lacks_owner = conf.map.parts(0..SLOTS).any(|(_, owner)| owner.is_none());
+        let has_gap = may_have_gaps && is_member && lacks_owner;
         // Only an administrator ends a migration whose target has lost the import.
         let is_one_sided = conf.open.iter().any(|(slot, migration)| {
             let Migration::Migrating(target) = migration else { return false };
             views.get(target).is_none_or(|target| !target.conf().is_importing(*slot))
         });
-        let is_stale = is_over && !is_alone(*id, view, recovery) && (keeps_fail || is_disputed());
+        let is_stale = is_over && is_member && (keeps_fail || is_disputed());
         (has_gap || is_one_sided || is_stale)
             .then(|| format!("{} finds no master for some slots", name(*id)))
     })
