@@ -7,6 +7,7 @@ use super::timing::Timing;
 use crate::kit::{servers, too_slow};
 use crate::raft::RaftNode;
 use crate::raft::config::RaftConfig;
+use crate::raft::server::Role;
 
 /// The number of terms in a recovery from which its elections count as repeated.
 const REPEATED: u64 = 3;
@@ -38,6 +39,11 @@ fn logs_differ(recovery: &Recovery<'_>) -> bool {
     ends.any(|end| Some(end) != first)
 }
 
+fn has_leader(recovery: &Recovery<'_>) -> bool {
+    let mut recovered = recovery.window.core.iter().filter_map(|id| recovery.memory(*id)?.server());
+    recovered.any(|server| matches!(server.role, Role::Leader(_)))
+}
+
 impl<I: Invariant<RaftNode>> Invariant<RaftNode> for UnlessUnlucky<I> {
     fn name(&self) -> &'static str {
         self.property.name()
@@ -63,7 +69,8 @@ impl<I: Invariant<RaftNode>> Invariant<RaftNode> for UnlessUnlucky<I> {
             let timing = Timing::of(recovery);
             let need = timing.unlucky_election(self.has_outsider);
             self.suspension = too_slow("a series of elections", need, recovery.window.length());
-            if self.suspension.is_none() && timing.has_endless_races() && logs_differ(recovery) {
+            let is_racing = logs_differ(recovery) && !has_leader(recovery);
+            if self.suspension.is_none() && timing.has_endless_races() && is_racing {
                 self.suspension = Some(ENDLESS_RACES.to_owned());
             }
         }

@@ -122,7 +122,7 @@ pub(in crate::redis) fn server_fault(recovery: &Recovery<'_, RedisNode>) -> Opti
         let config = recovery.config().of_node(&node_spec.role, recovery.memory(id));
         let is_old = |link: &MasterLink| link.address < node_list.address(link.node());
         let delayed_for = server.last_delay().map(|at| recovery.machine(id).monotonic.since(at));
-        let runs_script = server.hold() == Some(Hold::Script);
+        let is_blocked = server.is_blocked() || server.hold() == Some(Hold::Script);
         let what = if has_proved_disk_error(node_list, id, server, &config) {
             "has not saved since a disk error"
         } else if is_slowed_by_log(&config, recovery) {
@@ -133,7 +133,7 @@ pub(in crate::redis) fn server_fault(recovery: &Recovery<'_, RedisNode>) -> Opti
             "is paused by CLIENT PAUSE"
         } else if server.master().is_some_and(is_old) {
             "has an old address of its master"
-        } else if runs_script || delayed_for.is_some_and(|time| time < recovered_for) {
+        } else if is_blocked || delayed_for.is_some_and(|time| time < recovered_for) {
             "was blocked by a command"
         } else {
             return None;

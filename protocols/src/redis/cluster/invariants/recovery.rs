@@ -102,7 +102,12 @@ pub(in crate::redis::cluster) fn recovery_time(
     if times.round_trip.times(4) > extremes.shortest.client_give_up {
         return Err("an operation can take longer than a client waits for it");
     }
-    extremes.flapping().map_or(Ok(times.rejoin(SNAPSHOT_MIN)), Err)
+    let mut need = times.rejoin(SNAPSHOT_MIN);
+    // Writes then succeed only after the replicas have rejoined, and clients need time to try.
+    if extremes.longest.min_replicas_to_write > 0 {
+        need = need + Duration::nanos(need.as_nanos() / 3);
+    }
+    extremes.flapping().map_or(Ok(need), Err)
 }
 
 /// The nodes that run.

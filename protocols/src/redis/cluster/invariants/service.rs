@@ -8,7 +8,7 @@ use sim_engine::{
 use super::recovery::{Times, instability, views};
 use super::strangers::{Strangers, joins, subcommand};
 use super::{Step, member};
-use crate::kit::{RecoveryWatch, impairment, reply_limit, too_slow};
+use crate::kit::{RecoveryWatch, impairment, reply_limit, to_u64, too_slow};
 use crate::redis::admin::Admin;
 use crate::redis::cluster::layout::settings;
 use crate::redis::cluster::node::{Member, NOT_SERVED, count};
@@ -94,6 +94,9 @@ fn obstacle(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     // After a timeout, a client connects to any node, and then to the owner.
     let operation = round_trip.times(4) + sync.times(3);
     let lost = servers(node_list).find(|id| !recovery.is_up(*id));
+    // A client remembers one silent node, so it tries its old owner again after each other one.
+    let down = to_u64(servers(node_list).count() - running.len());
+    let attempts = 2 * down.max(1);
     let of_client = |role: &RedisRole| {
         let RedisRole::Client(client) = role else { return None };
         let give_up = client.give_up.unwrap_or(recovery.config().client_give_up);
@@ -102,7 +105,7 @@ fn obstacle(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
         // A client that repeats its request dials again.
         too_slow("a connection", round_trip, retry)
             .or_else(|| too_slow("an operation", operation, give_up))
-            .or_else(|| too_slow("a reply", give_up.times(2), reply_limit(recovery)))
+            .or_else(|| too_slow("a reply", give_up.times(attempts), reply_limit(recovery)))
             .or_else(|| contact.map(|id| format!("{} is down", node_list.name(id))))
     };
     instability(recovery)
