@@ -154,7 +154,7 @@ fn a_twin_lacks_a_fault_and_never_a_recovery() {
 
 #[test]
 fn a_stuck_node_is_told_with_its_timers() {
-    let report = failure("zab-chaos", "zab", 2, "no-call-back", "servers-rejoin");
+    let report = failure("zab-chaos", "zab", 15, "no-call-back", "servers-rejoin");
     let rows = proof::rows(&report).unwrap();
     assert!(rows.contains("At the time limit") && rows.contains("The timers of"), "{rows}");
 }

@@ -90,7 +90,10 @@ impl<'a, 'b> Case<'a, 'b> {
             _ => std::slice::from_ref(command),
         };
         let keys = || parts.iter().filter_map(Command::key);
-        let first = keys().next().filter(|_| self.was_ok == self.node.is_ok)?;
+        if self.was_ok != self.node.is_ok {
+            return None;
+        }
+        let first = keys().next()?;
         let slot = slot_of(first);
         let is_read = !command.is_write();
         let Some(owner) = self.before.map.owner(slot) else {
@@ -175,7 +178,7 @@ impl<'a, 'b> Case<'a, 'b> {
             }
             ClusterCommand::Failover(FailoverMode::Force) => Some(true),
             ClusterCommand::SetSlot(slot, state, name) => {
-                let peer = known_master(name).filter(|_| master.is_none());
+                let peer = if master.is_none() { known_master(name) } else { None };
                 peer.and_then(|peer| self.slot_change(*slot, *state, peer))
             }
             ClusterCommand::Stable(slot) => {
@@ -229,8 +232,9 @@ impl<'a, 'b> Case<'a, 'b> {
                 let ends_import = before.is_importing(slot) && peer == id;
                 let ends_migration = !before.is_importing(slot) && !has_keys;
                 let is_over = ends_import || ends_migration || after.master(id).is_some();
+                let stays_open = if is_over { None } else { before.open.get(&slot) };
                 let has_effect = after.map.owner(slot) == Some(peer)
-                    && open == before.open.get(&slot).filter(|_| !is_over)
+                    && open == stays_open
                     && (!ends_import || self.has_greatest_epoch());
                 let loses_keys = is_own && has_keys && peer != id;
                 (!loses_keys).then_some(has_effect)

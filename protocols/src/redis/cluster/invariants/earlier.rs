@@ -19,7 +19,10 @@ pub(super) struct Before {
 impl Earlier {
     /// Returns `None` if the step can also have handled requests that had to wait.
     pub(super) fn of(&self, look: &Step<'_>) -> Option<&Before> {
-        let before = self.0.get(look.node.index()).filter(|_| look.moment == Moment::Step)?;
+        if look.moment != Moment::Step {
+            return None;
+        }
+        let before = self.0.get(look.node.index())?;
         (before.table.exists() && !before.has_backlog).then_some(before)
     }
 

@@ -262,7 +262,7 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
         self.exercised += result.as_ref().unwrap_or(&1);
         match result {
             Err(violation) if self.has_old_winner(recovery) => {
-                Err(violation.exempt_if(true, VOTES_KEPT))
+                Err(Violation { exemption: Some(VOTES_KEPT), ..violation })
             }
             other => other.map(drop),
         }

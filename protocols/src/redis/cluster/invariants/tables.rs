@@ -227,7 +227,9 @@ impl Invariant<RedisNode> for TablesFollowMessages {
         let arrival = self.arrival.take().filter(|it| it.event == look.event);
         let failure = self.failure.take().filter(|(event, _)| *event == look.event);
         let mut fault = arrival.and_then(|it| self.check_arrival(look, &it));
-        fault = fault.or_else(|| self.check_failure(look, failure?.1));
+        if let Some((_, peer)) = failure {
+            fault = fault.or_else(|| self.check_failure(look, peer));
+        }
         if self.earlier.note(look)
             && let Some(node) = member(look.memory(look.node))
         {

@@ -12,6 +12,7 @@ use super::sentinel;
 use super::silence::{PING_DELAY, Pongs};
 use crate::kit::quorum::majority;
 use crate::redis::RedisNode;
+use crate::redis::admin::{Admin, SentinelAdmin};
 use crate::redis::config::RedisConfig;
 use crate::redis::events::{FAILOVERS, OPINIONS, SentinelEvent};
 use crate::redis::facts::Fact;
@@ -37,6 +38,9 @@ const TOO_OLD: &str = "a master that is lost during other faults is not replaced
 const UNFINISHED: &str = "a leader whose promoted replica has failed never ends its failover, and \
                           supports no other (Redis, sentinel.c, sentinelFailoverDetectEnd)";
 
+const COUNTED_TWICE: &str = "a Sentinel with a new ID and a new address counts twice until SENTINEL \
+                             RESET (Redis, sentinel.c, sentinelProcessHelloMessage)";
+
 /// At the end no Sentinel waits for the replacement of a failed master. A violation names the rule
 /// that prevented the failover.
 #[derive(Clone, Debug, Default)]
@@ -53,10 +57,24 @@ pub struct FailedMasterReplaced {
     promotions: VecMap<NodeId, Instant>,
     /// The nodes that the last recovery has left out.
     left_out: Vec<NodeId>,
+    /// Whether an administrator has sent `SENTINEL RESET`.
+    has_reset: bool,
     exercised: u64,
 }
 
 impl FailedMasterReplaced {
+    /// Returns `true` if the running Sentinels are a majority only without the old entries of those
+    /// that have lost their disk and their address.
+    fn is_outnumbered(&self, end: &End<'_, RedisNode>, sentinel: &Sentinel) -> bool {
+        let node_list = end.node_list();
+        let is_replaced = |id: &NodeId| node_list.wipes(*id) > 0 && node_list.address(*id) > 0;
+        let all = sentinels(node_list).count();
+        let replaced = sentinels(node_list).filter(is_replaced).count();
+        let running = sentinels(node_list).filter(|id| end.memory(*id).is_some()).count();
+        let voters = sentinel.voters().min(all + replaced);
+        !self.has_reset && (majority(all)..majority(voters)).contains(&running)
+    }
+
     /// Returns `true` if the master has been silent, down or loading for longer than a failover
     /// takes.
     fn is_waiting(&self, end: &End<'_, RedisNode>, sentinel: &Sentinel) -> bool {
@@ -103,6 +121,10 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         self.failovers.note(delivery);
         self.reverted.delivered(delivery);
         self.pongs.note(delivery);
+    }
+
+    fn commanded(&mut self, _: Instant, _: NodeId, command: &Admin) {
+        self.has_reset |= matches!(command, Admin::Sentinel(SentinelAdmin::Reset));
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
@@ -154,13 +176,7 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         let Some((_, sentinel)) = waiting.max_by_key(|(_, it)| progress(it)) else {
             return Ok(());
         };
-        let in_tilt = current().filter(|(_, it)| it.tilt_since.is_some());
-        let in_tilt: Vec<_> = in_tilt.map(|(node, _)| end.node_list().name(node)).collect();
-        let tilt = if in_tilt.is_empty() {
-            String::new()
-        } else {
-            format!("; in TILT: {}", in_tilt.join(", "))
-        };
+        let tilt = tilt_remark(end, current());
         let exclusions = current().find_map(|(node, _)| self.exclusions.get(&node));
         let master = end.node_list().name(sentinel.master().node);
         let why = obstacle(sentinel, &config(sentinel), exclusions);
@@ -214,7 +230,8 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         if !is_running && stuck > 0 && able < votes_needed(sentinel, &config(sentinel)) {
             return Err(violation.exempt_if(true, UNFINISHED));
         }
-        Err(violation.exempt_if(overlap.is_some(), OVERLAP))
+        let violation = violation.exempt_if(overlap.is_some(), OVERLAP);
+        Err(violation.exempt_if(self.is_outnumbered(end, sentinel), COUNTED_TWICE))
     }
 
     fn meanings(&self) -> Vec<Meaning> {
@@ -224,6 +241,16 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
     fn exercised(&self) -> u64 {
         self.exercised
     }
+}
+
+/// Names those of these Sentinels that are in TILT, if any.
+fn tilt_remark<'a>(
+    end: &End<'_, RedisNode>,
+    sentinels: impl Iterator<Item = (NodeId, &'a Sentinel)>,
+) -> String {
+    let in_tilt = sentinels.filter(|(_, it)| it.tilt_since.is_some());
+    let names: Vec<_> = in_tilt.map(|(node, _)| end.node_list().name(node)).collect();
+    if names.is_empty() { String::new() } else { format!("; in TILT: {}", names.join(", ")) }
 }
 
 fn settings(end: &End<'_, RedisNode>, sentinel: &Sentinel) -> RedisConfig {
