@@ -204,6 +204,8 @@ impl Drop for Process {
     fn drop(&mut self) {
         let _entered = Entered::new(&self.machine);
         let _watched = self.pulse.step(Duration::ZERO);
+        // A `BufWriter` of a real file writes only now, and would save what the crash must lose.
+        let _watch = Watch::begin(self.machine.id, &self.findings.escape);
         // An exposed value can hold a `Node`, which would keep the machine alive.
         let exposed = std::mem::take(&mut *self.machine.exposed.lock());
         if let Some(runtime) = self.runtime.take() {

@@ -1,11 +1,12 @@
 //! What a test of a user's servers does with its faults, after the user's changes.
 
-use sim_engine::Duration;
+use sim_engine::faults::Recover;
+use sim_engine::{Duration, Fault};
 
 use super::hosting::Guest;
 use crate::check::Scenario;
 use crate::document::Problem;
-use crate::file::QUIET_END;
+use crate::file::{ActionFile, QUIET_END, StepFile};
 
 /// The time in which servers must finish the work that the last operations have caused.
 const QUIET: Duration = Duration::secs(1);
@@ -32,20 +33,30 @@ pub(super) fn check_observable(scenario: &Scenario, guest: &Guest) -> Result<(),
     Ok(())
 }
 
-/// Stops the clients at the check after the faults, and lets the run go on without them. The times
+/// The time of the check that a step causes, if it is a recovery at a fixed time.
+fn scripted_check(step: &StepFile) -> Option<Duration> {
+    let ActionFile::Fault(Fault::Recover(Recover { within, .. })) = &step.action else {
+        return None;
+    };
+    Some(step.at? + step.after.unwrap_or_default() + (*within)?)
+}
+
+/// Stops the clients at the last check after the faults, and lets the run go on without them. The times
 /// of its faults stay as they are.
 pub(super) fn with_quiet_end(scenario: Scenario) -> Result<Scenario, Problem> {
     let file = &scenario.file;
-    let Some(chaos) = &file.chaos else { return Ok(scenario) };
-    let Some(within) = chaos.within else { return Ok(scenario) };
-    let times = chaos.times(file.duration);
-    let check = times.until + within;
-    let mut changes = vec![
-        format!("chaos.from={}", times.from.exact()),
-        format!("chaos.until={}", times.until.exact()),
-        format!("duration={}", file.duration.max(check + QUIET + AFTERWARDS).exact()),
-        format!("systems.0.config.{QUIET_END}={}", QUIET.exact()),
-    ];
+    let mut checks: Vec<Duration> = file.steps.iter().filter_map(scripted_check).collect();
+    let mut changes = Vec::new();
+    if let Some(chaos) = &file.chaos {
+        let times = chaos.times(file.duration);
+        checks.extend(chaos.within.map(|within| times.until + within));
+        changes.push(format!("chaos.from={}", times.from.exact()));
+        changes.push(format!("chaos.until={}", times.until.exact()));
+    }
+    let Some(check) = checks.into_iter().max() else { return Ok(scenario) };
+    let duration = file.duration.max(check + QUIET + AFTERWARDS);
+    changes.push(format!("duration={}", duration.exact()));
+    changes.push(format!("systems.0.config.{QUIET_END}={}", QUIET.exact()));
     for (index, workload) in file.workload.iter().enumerate() {
         if workload.from < check {
             let until = workload.until.unwrap_or(check).min(check);

@@ -262,8 +262,9 @@ impl<S: Server> Cluster<S> {
         }
         let all = states();
         let covered = format!(
-            "each crash was also tried as a power failure that keeps or loses each unsynced file \
-             and name, in {tried} of {all} states; no write was cut"
+            "each crash was also tried as a power failure that keeps or loses each unsynced file, \
+             and the new names of a directory up to some point, in {tried} of {all} states; no \
+             write was cut, and the states of several crashes in one run were not combined"
         );
         if tried < all {
             return Err(TestError::Undecided { open: vec![covered] });

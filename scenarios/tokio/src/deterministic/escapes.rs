@@ -4,7 +4,7 @@
 
 use std::backtrace::Backtrace;
 use std::cell::Cell;
-use std::ffi::{c_int, c_void};
+use std::ffi::{c_char, c_int, c_uint, c_void};
 use std::mem::{MaybeUninit, transmute};
 use std::sync::OnceLock;
 
@@ -18,6 +18,9 @@ const THREAD: Escape = Escape {
     hint: "use a task, the timers of tokio, or `partitura_tokio::task::spawn_blocking`",
 };
 const WRITE: Escape = Escape { does: "writes a real file", hint: OWN_FILES };
+const CREATE: Escape = Escape { does: "creates or empties a real file", hint: OWN_FILES };
+const RENAME: Escape = Escape { does: "renames a real file", hint: OWN_FILES };
+const REMOVE: Escape = Escape { does: "removes a real file", hint: OWN_FILES };
 const SYNC: Escape = Escape { does: "syncs a real file", hint: OWN_FILES };
 const SOCKET: Escape = Escape {
     does: "opens a real socket",
@@ -105,7 +108,7 @@ fn place(backtrace: &str) -> String {
 }
 
 /// The standard streams, pipes and devices such as `/dev/null` keep no state.
-fn notice_write(descriptor: c_int, call: &str) {
+fn notice_if_file(escape: &Escape, descriptor: c_int, call: &str) {
     if !IS_WATCHED.get() || descriptor <= libc::STDERR_FILENO {
         return;
     }
@@ -116,8 +119,36 @@ fn notice_write(descriptor: c_int, call: &str) {
             && status.assume_init().st_mode & libc::S_IFMT == libc::S_IFREG
     };
     if is_file {
-        notice(&WRITE, call);
+        notice(escape, call);
     }
+}
+
+/// A program may try to remove a file that it has never had.
+///
+/// # Safety
+///
+/// The path must be a string of C.
+unsafe fn notice_if_present(escape: &Escape, path: *const c_char, call: &str) {
+    // SAFETY: the caller vouches for the path.
+    if IS_WATCHED.get() && unsafe { libc::access(path, libc::F_OK) } == 0 {
+        notice(escape, call);
+    }
+}
+
+/// Only the opened descriptor shows whether the path is that of a file or of a device.
+///
+/// # Safety
+///
+/// The arguments must be valid for the function of C with this name.
+pub unsafe fn open64(path: *const c_char, flags: c_int, mode: c_uint) -> c_int {
+    type Real = unsafe extern "C" fn(*const c_char, c_int, ...) -> c_int;
+    static REAL: Hidden = Hidden::new(c"open64");
+    // SAFETY: the function of glibc has this type, and the caller vouches for the rest.
+    let descriptor = unsafe { transmute::<*mut c_void, Real>(REAL.address())(path, flags, mode) };
+    if flags & (libc::O_CREAT | libc::O_TRUNC) != 0 {
+        notice_if_file(&CREATE, descriptor, "open");
+    }
+    descriptor
 }
 
 /// Defines functions that look at their arguments, and then call those of glibc.
@@ -148,15 +179,26 @@ forwarded! {
         notice(&THREAD, "pthread_create");
     }
     write c"write" (descriptor: c_int, bytes: *const c_void, size: usize) -> isize {
-        notice_write(descriptor, "write");
+        notice_if_file(&WRITE, descriptor, "write");
     }
     writev c"writev" (descriptor: c_int, parts: *const iovec, count: c_int) -> isize {
-        notice_write(descriptor, "writev");
+        notice_if_file(&WRITE, descriptor, "writev");
     }
     pwrite64 c"pwrite64" (
         descriptor: c_int, bytes: *const c_void, size: usize, offset: off64_t
     ) -> isize {
-        notice_write(descriptor, "pwrite");
+        notice_if_file(&WRITE, descriptor, "pwrite");
+    }
+    ftruncate64 c"ftruncate64" (descriptor: c_int, length: off64_t) -> c_int {
+        notice_if_file(&WRITE, descriptor, "ftruncate");
+    }
+    rename c"rename" (from: *const c_char, to: *const c_char) -> c_int {
+        // SAFETY: the caller vouches for the path.
+        unsafe { notice_if_present(&RENAME, from, "rename") };
+    }
+    unlink c"unlink" (path: *const c_char) -> c_int {
+        // SAFETY: as above.
+        unsafe { notice_if_present(&REMOVE, path, "unlink") };
     }
     fsync c"fsync" (descriptor: c_int) -> c_int {
         notice(&SYNC, "fsync");

@@ -50,7 +50,7 @@ macro_rules! deterministic {
     () => {
         #[cfg(all(target_os = "linux", target_env = "gnu"))]
         const _: () = {
-            use ::std::ffi::{c_int, c_long, c_uint, c_void};
+            use ::std::ffi::{c_char, c_int, c_long, c_uint, c_void};
 
             use $crate::deterministic::escapes::{
                 Start, iovec, off64_t, pthread_attr_t, pthread_t, sockaddr, socklen_t,
@@ -67,6 +67,10 @@ macro_rules! deterministic {
                 write(descriptor: c_int, bytes: *const c_void, size: usize) -> isize;
                 writev(descriptor: c_int, parts: *const iovec, count: c_int) -> isize;
                 pwrite64(file: c_int, bytes: *const c_void, size: usize, at: off64_t) -> isize;
+                ftruncate64(descriptor: c_int, length: off64_t) -> c_int;
+                open64(path: *const c_char, flags: c_int, mode: c_uint) -> c_int;
+                rename(from: *const c_char, to: *const c_char) -> c_int;
+                unlink(path: *const c_char) -> c_int;
                 fsync(descriptor: c_int) -> c_int;
                 fdatasync(descriptor: c_int) -> c_int;
                 bind(descriptor: c_int, address: *const sockaddr, size: socklen_t) -> c_int;

@@ -183,12 +183,20 @@ impl Connection {
     }
 
     /// Shows up to `most` of the next bytes to `take`, and returns their number; 0 at the end.
-    pub(super) fn peek(&self, most: usize, take: impl FnOnce(&[u8])) -> io::Result<usize> {
+    pub(super) fn peek(
+        &self,
+        machine: &Machine,
+        most: usize,
+        take: impl FnOnce(&[u8]),
+    ) -> io::Result<usize> {
         let mut state = self.state.lock();
         if state.received.is_empty() && !state.is_at_end {
             return Err(state.take_error().unwrap_or(ErrorKind::WouldBlock).into());
         }
         let count = most.min(state.received.len());
+        if count == 0 && most > 0 {
+            machine.count_futile_call();
+        }
         take(&state.received.make_contiguous()[..count]);
         Ok(count)
     }
@@ -200,10 +208,7 @@ impl Connection {
         most: usize,
         take: impl FnOnce(&[u8]),
     ) -> io::Result<usize> {
-        let count = self.peek(most, take)?;
-        if count == 0 && most > 0 {
-            machine.count_futile_call();
-        }
+        let count = self.peek(machine, most, take)?;
         let mut state = self.state.lock();
         state.received.drain(..count);
         state.read += count;

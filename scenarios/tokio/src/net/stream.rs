@@ -110,7 +110,7 @@ impl TcpStream {
     /// Waits for bytes, and leaves them for the next read.
     pub async fn peek(&self, buffer: &mut [u8]) -> io::Result<usize> {
         self.readable().await?;
-        self.connection.peek(buffer.len(), copy_to(buffer))
+        self.connection.peek(&self.node.0, buffer.len(), copy_to(buffer))
     }
 
     /// Polls [`peek`](Self::peek).
@@ -120,7 +120,8 @@ impl TcpStream {
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<usize>> {
         ready!(self.connection.poll_readable(cx));
-        Poll::Ready(self.connection.peek(buffer.remaining(), |bytes| buffer.put_slice(bytes)))
+        let room = buffer.remaining();
+        Poll::Ready(self.connection.peek(&self.node.0, room, |bytes| buffer.put_slice(bytes)))
     }
 
     /// Borrows the two directions.

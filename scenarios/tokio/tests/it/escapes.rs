@@ -3,10 +3,16 @@
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 #![expect(clippy::disallowed_methods, reason = "these are the subject")]
 
+use std::fs::File;
 use std::io::Write;
+use std::path::Path;
 use std::sync::Once;
 
 use crate::{calm, failure, folder};
+
+fn appending(path: &Path) -> std::io::Result<File> {
+    File::options().append(true).open(path)
+}
 
 #[test]
 fn a_thread_a_real_file_and_a_real_socket_are_named_with_their_place() {
@@ -15,19 +21,30 @@ fn a_thread_a_real_file_and_a_real_socket_are_named_with_their_place() {
     for (case, words) in [
         ("thread", "n1 starts a thread (`pthread_create`)"),
         ("write", "n1 writes a real file (`write`)"),
+        ("create", "n1 creates or empties a real file (`open`)"),
+        ("copy", "n1 creates or empties a real file (`open`)"),
+        ("shorten", "n1 writes a real file (`ftruncate`)"),
+        ("rename", "n1 renames a real file (`rename`)"),
+        ("remove", "n1 removes a real file (`unlink`)"),
         ("sync", "n1 syncs a real file (`fsync`)"),
         ("listener", "n1 opens a real socket (`bind`)"),
         ("tokio", "`partitura-as-tokio`"),
     ] {
         let path = folder().join("real");
+        std::fs::write(&path, "old").unwrap();
         let main = move |_| {
             let path = path.clone();
             async move {
                 match case {
                     // Only the first run of the process starts it.
                     "thread" => THREAD.call_once(|| drop(std::thread::spawn(|| ()))),
-                    "write" => std::fs::write(path, "x")?,
-                    "sync" => std::fs::File::create(path)?.sync_all()?,
+                    "write" => appending(&path)?.write_all(b"x")?,
+                    "create" => drop(File::create(path)?),
+                    "copy" => drop(std::fs::copy(&path, path.with_extension("copy"))?),
+                    "shorten" => appending(&path)?.set_len(1)?,
+                    "rename" => std::fs::rename(&path, path.with_extension("new"))?,
+                    "remove" => std::fs::remove_file(path)?,
+                    "sync" => appending(&path)?.sync_all()?,
                     "listener" => drop(std::net::TcpListener::bind("127.0.0.1:0")?),
                     _ => drop(tokio::net::TcpListener::bind("127.0.0.1:0").await?),
                 }
@@ -41,9 +58,31 @@ fn a_thread_a_real_file_and_a_real_socket_are_named_with_their_place() {
 }
 
 #[test]
+fn a_write_in_a_destructor_is_noticed() {
+    std::fs::create_dir_all(folder()).unwrap();
+    let path = folder().join("real");
+    std::fs::write(&path, "old").unwrap();
+    let main = move |_| {
+        let path = path.clone();
+        async move {
+            let mut log = std::io::BufWriter::new(appending(&path)?);
+            log.write_all(b"entry")?;
+            tokio::spawn(async move {
+                let _open = log;
+                std::future::pending::<()>().await;
+            });
+            Ok(())
+        }
+    };
+    let text = failure(calm(1, main).run());
+    assert!(text.contains("n1 writes a real file (`write`)"), "{text}");
+}
+
+#[test]
 fn a_server_can_log_to_a_device_and_read_a_real_file() {
     let main = |_| async {
-        std::fs::File::create("/dev/null")?.write_all(b"a line of a log")?;
+        File::create("/dev/null")?.write_all(b"a line of a log")?;
+        assert!(std::fs::remove_file("no-such-file").is_err());
         assert!(!std::fs::read("Cargo.toml")?.is_empty());
         Ok(())
     };

@@ -185,6 +185,14 @@ fn a_check_after_the_faults_waits_for_the_clients_to_stop() {
     }
 }
 
+#[test]
+fn the_clients_also_stop_at_the_check_of_a_scripted_recovery() {
+    let step = r#"steps=[{"at": "1s", "do": {"recover": {"node": "all nodes", "within": "2s"}}}]"#;
+    converging(true).set("chaos=null").set(step).run().unwrap();
+    let error = failure(converging(false).set("chaos=null").set(step).run());
+    assert!(error.contains("`servers-agree` is violated"), "{error}");
+}
+
 /// A server that gets ready before the second check at 3 s, or long after it.
 fn getting_ready(is_slow: bool) -> Cluster<Process> {
     let server = move |node: Node| async move {

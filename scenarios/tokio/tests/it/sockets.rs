@@ -163,3 +163,17 @@ fn a_loop_on_a_closed_socket_is_a_violation() {
     let text = failure(calm(2, main).run());
     assert!(text.contains("use a closed socket") && text.contains("PARTITURA_REPLAY="), "{text}");
 }
+
+#[test]
+fn a_loop_that_peeks_at_a_closed_socket_is_a_violation() {
+    let main = |node: Node| async move {
+        if node.id() == 2 {
+            return TcpStream::connect("n1:80").await.map(drop);
+        }
+        let (stream, _) = TcpListener::bind("n1:80").await?.accept().await?;
+        while stream.peek(&mut [0; 4]).await? < 4 {}
+        Ok(())
+    };
+    let text = failure(calm(2, main).run());
+    assert!(text.contains("use a closed socket"), "{text}");
+}
