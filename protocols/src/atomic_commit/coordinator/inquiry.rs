@@ -131,8 +131,8 @@ impl Coordinator {
                 let all = active.plan.branches.len();
                 let done = all - active.missing.len();
                 let config = cx.config();
-                let needed =
-                    if cx.mutant(COMMIT_WITHOUT_QUORUM) { 1 } else { config.quorums(all).0 };
+                let (commit_quorum, _) = config.quorums(all);
+                let needed = if cx.mutant(COMMIT_WITHOUT_QUORUM) { 1 } else { commit_quorum };
                 // With a commit quorum pre-committed, too few participants remain for an abort
                 // quorum.
                 let is_quorum = config.variant == Variant::Quorum && done >= needed;

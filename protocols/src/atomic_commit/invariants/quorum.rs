@@ -17,9 +17,15 @@ use crate::atomic_commit::state::{Decision, Plan, PreDecision, Txn};
 #[derive(Clone, Debug, Default)]
 pub(super) struct CommitQuorum {
     plans: Vec<Option<Arc<Plan>>>,
-    /// The receiver and the sender of each reply to an inquiry that counts for a commit quorum.
-    replies: Vec<Vec<(NodeId, NodeId)>>,
+    /// By transaction: the replies to inquiries that count for a commit quorum.
+    replies: Vec<Vec<Reply>>,
     exercised: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Reply {
+    from: NodeId,
+    to: NodeId,
 }
 
 impl CommitQuorum {
@@ -32,10 +38,11 @@ impl CommitQuorum {
         let txn = plan.txn;
         let replies = slot(&mut self.replies, txn);
         // The first pre-commits follow the votes, not an inquiry.
-        if replies.iter().all(|(to, _)| *to != look.node) {
+        if replies.iter().all(|reply| reply.to != look.node) {
             return Ok(());
         }
-        let counts = |id: &NodeId| *id == look.node || replies.contains(&(look.node, *id));
+        let has_replied = |from: NodeId| replies.contains(&Reply { from, to: look.node });
+        let counts = |id: &NodeId| *id == look.node || has_replied(*id);
         let count = plan.participants().filter(counts).count();
         let (quorum, _) = look.config().quorums(plan.branches.len());
         self.exercised += 1;
@@ -99,7 +106,7 @@ impl Invariant<CommitNode> for CommitQuorum {
             _ => return,
         };
         let replies = slot(&mut self.replies, txn);
-        let reply = (delivery.to, delivery.from);
+        let reply = Reply { from: delivery.from, to: delivery.to };
         if !replies.contains(&reply) {
             replies.push(reply);
         }

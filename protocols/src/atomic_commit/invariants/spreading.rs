@@ -131,7 +131,8 @@ impl Invariant<CommitNode> for DecisionsSpread {
             }
         }
         // A crash can interrupt the step that handles the first late inquiry.
-        let ignored = self.requests.iter().find(|(key, it)| key.0 == look.node && it.late > 1);
+        let ignored =
+            self.requests.iter().find(|((backup, _), it)| *backup == look.node && it.late > 1);
         let Some(((_, txn), _)) = ignored else { return Ok(()) };
         let name = look.node_list().name(look.node);
         let why = format!("{name} does not pass on the inquiries about {txn}");

@@ -13,7 +13,7 @@ use crate::raft::server::Role;
 const REPEATED: u64 = 3;
 
 const ENDLESS_RACES: &str =
-    "a candidate with an old log restarts election timeouts that differ by less than a round trip";
+    "a candidate with an old log restarts election timeouts that differ by at most a round trip";
 
 /// Suspends a liveness property that repeated elections have kept from holding, if the settings
 /// make such a series likely and the time limit does not allow for it.

@@ -230,12 +230,13 @@ impl Departures {
     fn check(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
         let is_acknowledged = self.acknowledgment.take() == Some((look.node, look.at));
         let unannounced = entry_mut(&mut self.unannounced, look.node);
-        let Some(server) = server(look, look.node).filter(|_| look.moment == Moment::Step) else {
+        let (Some(server), Moment::Step) = (server(look, look.node), look.moment) else {
             *unannounced = None;
             return Ok(());
         };
         if is_acknowledged && !look.machine(look.node).was_stalled(look.at) {
-            *unannounced = Some(server.configs.latest().0).filter(|index| *index <= server.commit);
+            let (removal, _) = server.configs.latest();
+            *unannounced = if *removal <= server.commit { Some(*removal) } else { None };
         }
         let Some(index) = *unannounced else { return Ok(()) };
         let announces = |message: &Message| match message {

@@ -84,7 +84,8 @@ impl Invariant<RaftNode> for Monotonicity {
         }
         let Some(server) = server(look, look.node) else { return Ok(()) };
         let now = (server.durable.term, server.commit, server.applied);
-        if now.0 < seen.term || now.1 < seen.commit || now.2 < seen.applied {
+        let (own_term, commit, applied) = now;
+        if own_term < seen.term || commit < seen.commit || applied < seen.applied {
             let why = format!(
                 "{} went back from (term, commit, applied) = ({}, {}, {}) to {now:?}",
                 name(),
@@ -95,7 +96,7 @@ impl Invariant<RaftNode> for Monotonicity {
             return Err(Violation::new(why, [look.event]));
         }
         if let Some((term, at)) = seen.rejection.take()
-            && now.0 < term
+            && own_term < term
             && !look.machine(look.node).was_stalled(at)
         {
             let name = name();

@@ -189,7 +189,7 @@ fn waits(explained: &Explained, node_list: &NodeList<()>) -> Vec<Wait> {
             spans: spans(explained, |reason| reason == share.reason),
             clause: if lists_all { PARTITIONED.into() } else { clause.clone() },
             nodes,
-            waiter: share.reason.subject().filter(|_| !is_fault),
+            waiter: if is_fault { None } else { share.reason.subject() },
             setting: share.reason.setting_text(),
             ink: if is_fault { Token::Fault } else { Token::Epoch(hue) },
             tint: if is_fault { Token::FaultTint } else { Token::Tint(hue) },

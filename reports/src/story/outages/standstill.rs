@@ -5,8 +5,7 @@ use sim_engine::{Caption, Detail, Ending, EventKind, Instant, Meaning, NodeId, T
 use super::Part;
 use super::faults::{Hindrance, Hop};
 use super::landmarks::{ended_rule, is_open_lack};
-use super::reason::Setting;
-use super::reason::{Kind, Reason};
+use super::reason::{Kind, Reason, Setting};
 use super::walk::Walk;
 use crate::sort::Sort;
 use crate::story::{Fate, Op, Scene, Window};
