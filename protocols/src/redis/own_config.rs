@@ -29,9 +29,14 @@ impl RedisConfig {
 
     /// The settings of a node, whose memory is absent while it is down.
     pub(super) fn of_node(&self, role: &RedisRole, memory: Option<&RedisNode>) -> Self {
+        self.own(role, memory).unwrap_or(*self)
+    }
+
+    /// The same; `None` if they are those of the system.
+    fn own(&self, role: &RedisRole, memory: Option<&RedisNode>) -> Option<Self> {
         match memory.and_then(RedisNode::server).map(Instance::own_config) {
-            Some(own) => own.map_or(*self, |own| **own),
-            None => self.of_role(role).unwrap_or(*self),
+            Some(own) => own.map(|own| **own),
+            None => self.of_role(role),
         }
     }
 }
@@ -59,7 +64,7 @@ impl Extremes {
     ) -> Self {
         let mut extremes = Self { longest: *system, shortest: *system };
         for (id, node_spec) in nodes.iter() {
-            let own = system.of_node(&node_spec.role, memory(id));
+            let Some(own) = system.own(&node_spec.role, memory(id)) else { continue };
             combine(&mut extremes.longest, own, Duration::max);
             combine(&mut extremes.shortest, own, Duration::min);
             // Snapshots take longest with a delay, and at the lowest rates.

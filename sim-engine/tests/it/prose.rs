@@ -50,7 +50,7 @@ const ALLOWED: [(&str, &str); 22] = [
     // `is_about` finds the invariant that an unmet expectation names: an identifier.
     ("report.rs", "changes_text is_about main_clause"),
     // The names of options and of placeholders are identifiers, too.
-    ("story/outages/reason.rs", "option"),
+    ("story/outages/reason.rs", "of_rule"),
     ("audit/src/why.rs", "clause has_own_setting lacks_majority"),
     // No table has the letter that is the name of a node.
     ("figure/tables/place.rs", "letters"),

@@ -6,13 +6,13 @@ use sim_engine::{Delivery, Instant, Invariant, InvariantInfo, Look, Moment, Node
 
 use super::{entry_mut, server};
 use crate::kit::safety;
-use crate::raft::RaftNode;
 use crate::raft::admin::Admin;
 use crate::raft::config::Profile;
 use crate::raft::facts::{Fact, StepDown};
 use crate::raft::message::{AppendReply, AppendResult, Message};
 use crate::raft::server::{Role, Server};
 use crate::raft::state::Membership;
+use crate::raft::{RaftNode, RaftRole};
 
 /// What a server is in a configuration, once a joint one is left.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -187,8 +187,8 @@ fn find_fault(
 fn find_incomplete(leader: &Server, look: &Look<'_, RaftNode>) -> Option<String> {
     let (index, members) = leader.configs.latest();
     let is_incomplete = matches!(leader.role, Role::Leader(_))
-        && (members.auto_leave() || !members.is_voter(leader.id))
         && *index <= leader.commit
+        && (members.auto_leave() || !members.is_voter(leader.id))
         && leader.durable.is_of_current_term(leader.commit);
     is_incomplete.then(|| {
         let name = look.node_list().name(look.node);
@@ -208,6 +208,9 @@ struct Departures {
 
 impl Departures {
     fn note_delivery(&mut self, delivery: &Delivery<'_, RaftNode>) {
+        if delivery.config().profile != Profile::Etcd {
+            return;
+        }
         let Message::AppendEntriesReply(AppendReply {
             result: AppendResult::Matches { index, .. },
             ..
@@ -222,14 +225,16 @@ impl Departures {
                 && (server.commit + 1..=*index).contains(removal)
                 && !members.is_voter(server.id)
         });
-        let is_etcd = delivery.config().profile == Profile::Etcd;
-        self.acknowledgment = (is_etcd && is_leaving).then_some((delivery.to, delivery.at));
+        self.acknowledgment = is_leaving.then_some((delivery.to, delivery.at));
     }
 
     /// Judges only a commit upon an acknowledgment, whose sender is then known to be in step.
     fn check(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
         let is_acknowledged = self.acknowledgment.take() == Some((look.node, look.at));
         let unannounced = entry_mut(&mut self.unannounced, look.node);
+        if !is_acknowledged && unannounced.is_none() {
+            return Ok(());
+        }
         let (Some(server), Moment::Step) = (server(look, look.node), look.moment) else {
             *unannounced = None;
             return Ok(());
@@ -266,6 +271,10 @@ impl Invariant<RaftNode> for CommandsTakeEffect {
     fn commanded(&mut self, at: Instant, node: NodeId, command: &Admin) {
         self.orders.retain(|order| order.node != node);
         self.orders.push(Order { at, node, command: command.clone() });
+    }
+
+    fn reads_role(&self, role: &RaftRole) -> bool {
+        role.is_server()
     }
 
     fn reads_deliveries(&self) -> bool {

@@ -194,9 +194,16 @@ fn server<'a>(look: &Look<'a, RaftNode>, id: NodeId) -> Option<&'a Server> {
 }
 
 /// The entry of `table` for `id`; extends the table if necessary.
+#[inline]
 fn entry_mut<T: Default + Clone>(table: &mut Vec<T>, id: NodeId) -> &mut T {
     if table.len() <= id.index() {
-        table.resize(id.index() + 1, T::default());
+        extend_to(table, id);
     }
     &mut table[id.index()]
+}
+
+#[cold]
+#[inline(never)]
+fn extend_to<T: Default + Clone>(table: &mut Vec<T>, id: NodeId) {
+    table.resize(id.index() + 1, T::default());
 }

@@ -146,11 +146,19 @@ pub(super) fn own_config(look: &Look<'_, RedisNode>) -> RedisConfig {
 }
 
 /// Returns the value for a node in a list that grows as needed.
+#[inline]
 pub(super) fn slot<T: Default + Clone>(list: &mut Vec<T>, node: NodeId) -> &mut T {
     if list.len() <= node.index() {
-        list.resize(node.index() + 1, T::default());
+        grow(list, node);
     }
     &mut list[node.index()]
+}
+
+/// Invariants look up a slot several times in each step, so the rare case stays out of line.
+#[cold]
+#[inline(never)]
+fn grow<T: Default + Clone>(list: &mut Vec<T>, node: NodeId) {
+    list.resize(node.index() + 1, T::default());
 }
 
 /// Returns `true` if an effect has waited for the disk. The memory of its node is then that of a

@@ -103,6 +103,9 @@ impl Migrations {
         let instance = look.memory(look.node).and_then(RedisNode::server);
         let Some(Instance::Member(member)) = instance else { return Vec::new() };
         let conf = member.conf();
+        if conf.open.is_empty() && slot(&mut self.open, look.node).is_empty() {
+            return Vec::new();
+        }
         let own = conf.open.iter().filter_map(|(&slot, migration)| match *migration {
             Migration::Migrating(target) if conf.map.owner(slot) == Some(look.node) => {
                 Some(OpenSlot { slot, target })

@@ -41,8 +41,8 @@ fn scripted_check(step: &StepFile) -> Option<Duration> {
     Some(step.at? + step.after.unwrap_or_default() + (*within)?)
 }
 
-/// Stops the clients at the last check after the faults, and lets the run go on without them. The times
-/// of its faults stay as they are.
+/// Stops the clients at the last check after the faults, and lets the run go on without them. The
+/// times of its faults stay as they are.
 pub(super) fn with_quiet_end(scenario: Scenario) -> Result<Scenario, Problem> {
     let file = &scenario.file;
     let mut checks: Vec<Duration> = file.steps.iter().filter_map(scripted_check).collect();

@@ -84,8 +84,8 @@ impl ViewsConverge {
         !recovery.is_up(owner) && is_on_disk && !has_arrived
     }
 
-    /// Returns `true` if a master has its epoch from votes, and knows the later epoch of a node that
-    /// is down with the slot on its disk. Only a packet of that node would correct it.
+    /// Returns `true` if a master has its epoch from votes, and knows the later epoch of a node
+    /// that is down with the slot on its disk. Only a packet of that node would correct it.
     fn has_won_late(
         &self,
         master: NodeId,

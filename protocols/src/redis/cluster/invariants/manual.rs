@@ -1,12 +1,13 @@
 //! The steps of `CLUSTER FAILOVER`. A fault can make it time out, so each step is judged alone.
 
-use sim_engine::{Delivery, EventId, Moment, NodeId, Violation};
+use sim_engine::{Delivery, EventId, Moment, NodeId, Reads, Violation};
 
 use super::evidence::{Output, header};
 use super::{Step, member, violation};
 use crate::redis::RedisNode;
-use crate::redis::cluster::facts::ClusterFact;
+use crate::redis::cluster::facts::ClusterFact::{self, ElectionScheduled};
 use crate::redis::cluster::node::Member;
+use crate::redis::facts::Fact;
 use crate::redis::invariants::slot;
 use crate::redis::message::Message;
 
@@ -37,6 +38,10 @@ enum Cue {
 impl Cue {
     fn of(delivery: &Delivery<'_, RedisNode>) -> Option<Self> {
         let Delivery { from, to, message, .. } = *delivery;
+        let is_manual = header(message).is_some_and(|it| it.is_manual);
+        if !is_manual && !matches!(message, Message::MfStart) {
+            return None;
+        }
         let node = member(delivery.memory(to))?;
         let table = node.conf();
         if node.server.is_starting() || !table.knows(from) {
@@ -45,7 +50,7 @@ impl Cue {
         if matches!(message, Message::MfStart) {
             return (table.master(from) == Some(to)).then_some(Self::Pause(from));
         }
-        let header = header(message).filter(|it| it.is_master && it.is_manual)?;
+        let header = header(message).filter(|it| it.is_master)?;
         let is_own_master = node.master() == Some(from) && header.id == table.identity(from).id;
         let has_offset = header.offset == node.server.position().offset;
         (node.awaits_offset() && is_own_master && has_offset).then_some(Self::CaughtUp)
@@ -97,9 +102,11 @@ impl ManualFailovers {
         if look.moment == Moment::Boot {
             *process = Process::default();
         }
-        process.has_scheduled_election |= look.released.iter().any(|released| {
-            matches!(Output::of(released), Output::Fact(ClusterFact::ElectionScheduled { .. }))
-        });
+        let has_facts = look.has(Reads::FACTS);
+        let is_scheduled = |fact: &Fact| matches!(fact, Fact::Cluster(ElectionScheduled { .. }));
+        if has_facts && look.facts().any(|(_, fact)| is_scheduled(fact)) {
+            process.has_scheduled_election = true;
+        }
         let node = member(look.memory(look.node));
         let paused = node.filter(|it| it.is_paused() && it.is_master());
         let offset = paused.map(|it| it.server.position().offset);
@@ -111,10 +118,13 @@ impl ManualFailovers {
         let Some(node) = node.filter(|it| was_idle && !it.server.defers_events()) else {
             return Ok(());
         };
-        let breach = cue
-            .and_then(|(_, cue)| cue.breach(node))
-            .or_else(|| replica_breach(look, node, *process))
-            .or_else(|| has_grown.then_some("extends its stream during a manual failover"));
+        let mut breach = cue.and_then(|(_, cue)| cue.breach(node));
+        if breach.is_none() && has_facts {
+            breach = replica_breach(look, node, *process);
+        }
+        if breach.is_none() && has_grown {
+            breach = Some("extends its stream during a manual failover");
+        }
         breach.map_or(Ok(()), |what| Err(violation(look, look.event, what)))
     }
 }

@@ -15,6 +15,7 @@ use crate::redis::admin::Admin;
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::invariants::slot;
 use crate::redis::message::Message;
+use crate::redis::roles::RedisRole;
 use crate::redis::state::cluster::CommandLine;
 use crate::redis::state::{Command, Item};
 
@@ -101,6 +102,10 @@ impl Invariant<RedisNode> for RepliesFollowTables {
         Self::INFO.name
     }
 
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Server(_))
+    }
+
     fn reads_deliveries(&self) -> bool {
         true
     }
@@ -135,6 +140,9 @@ impl Invariant<RedisNode> for RepliesFollowTables {
             debts.clear();
         }
         debts.extend(debt);
+        if debts.is_empty() {
+            return failover;
+        }
         for released in look.released {
             let Some(index) = debts.iter().position(|it| it.is_answered_by(released)) else {
                 continue;

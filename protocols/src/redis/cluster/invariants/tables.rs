@@ -16,6 +16,7 @@ use crate::redis::cluster::node::{Member, count};
 use crate::redis::facts::Fact::Cluster;
 use crate::redis::invariants::{has_waited, own_config};
 use crate::redis::message::Message;
+use crate::redis::roles::RedisRole;
 use crate::redis::state::cluster::{Claim, Migration, NodesConf, SLOTS};
 
 /// `CLUSTER_BLACKLIST_TTL`.
@@ -208,6 +209,10 @@ impl TablesFollowMessages {
 impl Invariant<RedisNode> for TablesFollowMessages {
     fn name(&self) -> &'static str {
         Self::INFO.name
+    }
+
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Server(_))
     }
 
     fn reads_deliveries(&self) -> bool {

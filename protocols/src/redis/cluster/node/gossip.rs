@@ -88,8 +88,8 @@ impl Pongs {
     }
 
     /// Accepts newer times up to `limit`, except those of suspected nodes.
-    fn merge(&mut self, gossip: &Gossip, limit: u32, suspected: impl Iterator<Item = NodeId>) {
-        let kept: Vec<_> = suspected.map(|node| (node, self.times[node.index()])).collect();
+    fn merge(&mut self, gossip: &Gossip, limit: u32, suspected: &[NodeId]) {
+        let kept: Vec<_> = suspected.iter().map(|node| (*node, self.times[node.index()])).collect();
         let mut rest = gossip.pongs.as_slice();
         for run in &gossip.drawn {
             for (own, &time) in self.times[indexes(run)].iter_mut().zip(rest) {
@@ -139,7 +139,7 @@ impl Member {
             let run = node.number()..node.number() + 1;
             let is_suspected = self.pfail.contains(&node) && !cx.mutant(NO_PFAIL_IN_GOSSIP);
             let is_useful =
-                self.conf().has_slots(node) || self.links.contains_key(&node) || !self.is_small();
+                !self.is_small() || self.conf().has_slots(node) || self.links.contains_key(&node);
             let is_peer = node != self.id && self.conf().identity(node).address.is_some();
             if is_peer && is_useful && !is_suspected && !drawn.contains(&run) {
                 drawn.push(run);
@@ -160,8 +160,13 @@ impl Member {
         // A time from a clock that is ahead would postpone the pings, and with them the detection
         // of a failure (`clusterProcessGossipSection`).
         let limit = if cx.mutant(FUTURE_PONGS) { PINGED / 2 } else { wall_clock(cx) + SECOND / 2 };
-        let reported = gossip.drawn.iter().flat_map(|run| self.reports.suspects(ids(run)));
-        self.pongs.merge(gossip, limit, reported.chain(gossip.failing.iter().copied()));
+        let mut suspected = gossip.failing.clone();
+        if self.reports.has_suspects() {
+            for run in &gossip.drawn {
+                suspected.extend(self.reports.suspects(ids(run)));
+            }
+        }
+        self.pongs.merge(gossip, limit, &suspected);
         if count(&self.nodes) < self.servers || !gossip.moved.is_empty() {
             self.learn_nodes(cx, gossip, out);
         }

@@ -30,6 +30,10 @@ impl Reports {
         self.counts.get(&suspect).copied().unwrap_or(0)
     }
 
+    pub(super) fn has_suspects(&self) -> bool {
+        !self.counts.is_empty()
+    }
+
     pub(super) fn suspects(&self, among: Range<NodeId>) -> impl Iterator<Item = NodeId> {
         self.counts.range(among).map(|(node, _)| *node)
     }

@@ -38,8 +38,8 @@ const TOO_OLD: &str = "a master that is lost during other faults is not replaced
 const UNFINISHED: &str = "a leader whose promoted replica has failed never ends its failover, and \
                           supports no other (Redis, sentinel.c, sentinelFailoverDetectEnd)";
 
-const COUNTED_TWICE: &str = "a Sentinel with a new ID and a new address counts twice until SENTINEL \
-                             RESET (Redis, sentinel.c, sentinelProcessHelloMessage)";
+const COUNTED_TWICE: &str = "a Sentinel with a new ID and a new address counts twice until \
+                             SENTINEL RESET (Redis, sentinel.c, sentinelProcessHelloMessage)";
 
 /// At the end no Sentinel waits for the replacement of a failed master. A violation names the rule
 /// that prevented the failover.
