@@ -321,9 +321,12 @@ impl Participant {
         out.emit(Fact::VotedNo { txn, why });
         // A read-only participant does not abort: this may be a copy of a request on which it has
         // voted before.
-        if !pending.plan.branch(self.id).is_some_and(Branch::only_reads) {
+        let only_reads = pending.plan.branch(self.id).is_some_and(Branch::only_reads);
+        if !only_reads {
             self.apply_decision(cx, (txn, Decision::Abort), Source::Unilateral, out);
         }
+        // The coordinator sends no decision after a no, so a copy of the request must not prepare.
+        assert!(only_reads || self.log.outcomes.of(txn).is_some(), "a no vote is final");
         out.send(pending.plan.coordinator, Message::Vote { txn, vote: Vote::No(why) });
         self.unlock(cx, txn, &pending.plan, out);
     }

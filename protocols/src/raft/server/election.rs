@@ -80,6 +80,8 @@ impl Server {
     /// Starts an election: increases the term, votes for itself and requests the other votes.
     pub(super) fn campaign(&mut self, cx: &mut Cx<'_>, transfer: bool, out: &mut Out) {
         assert!(!matches!(self.role, Role::Leader(_)), "a leader starts no election");
+        let may_start = transfer || matches!(self.role, Role::PreCandidate(_));
+        assert!(may_start || !cx.config().pre_vote, "a PreVote precedes the election");
         let term = self.durable.term + 1;
         // Persist the vote first: after a crash the server must not vote for another candidate in
         // this term.

@@ -145,7 +145,7 @@ impl Server {
 
     /// The configuration that determines a majority.
     pub(super) fn quorum_members(&self, cx: &Cx<'_>) -> std::borrow::Cow<'_, Membership> {
-        if self.members.is_joint() && cx.mutant(JOINT_ONE_MAJORITY) {
+        if cx.mutant(JOINT_ONE_MAJORITY) {
             return std::borrow::Cow::Owned(self.members.union());
         }
         std::borrow::Cow::Borrowed(&self.members)

@@ -20,6 +20,9 @@ use crate::redis::{Cx, EventOf, Instance, Out};
 /// The number of redirects after which an operation fails.
 const REDIRECTS_MAX: u8 = 5;
 
+/// The reason for the unknown outcome of a command whose connection has broken.
+pub(super) const CONNECTION_LOST: &str = "connection lost";
+
 /// The connections of a client. It begins with the initial slot map; with `contact`, without one.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ClusterConnections {
@@ -116,7 +119,7 @@ impl Router<Instance> for ClusterConnections {
                 self.connected.remove(&link.peer);
                 if let Some(attempt) = self.attempt.filter(|it| it.to == link.peer) {
                     return Next::Finish(if attempt.is_sent {
-                        Ending::Unknown("connection lost")
+                        Ending::Unknown(CONNECTION_LOST)
                     } else {
                         Ending::Failed("connection refused")
                     });

@@ -176,6 +176,9 @@ fn is_in_effect(look: &Look<'_, RedisNode>, server: &Server, command: &Admin) ->
         Admin::Line(AdminLine { order: Order::AbortFailover, .. }) => {
             !server.is_failing_over() && followed.is_none()
         }
+        Admin::Line(AdminLine { order: Order::Save, .. }) => {
+            server.disk_error(&own_config(look)) != Some(Refusal::SnapshotFailed)
+        }
         Admin::KillReplicas {} => server.replicas().is_empty(),
         _ => true,
     }
@@ -187,7 +190,11 @@ const fn has_known_effect(command: &Admin) -> bool {
         Admin::Replicaof { .. } | Admin::ReplicaofNoOne {} | Admin::KillReplicas {} => true,
         Admin::Line(AdminLine { order, .. }) => matches!(
             order,
-            Order::Configure(_) | Order::Pause(..) | Order::Unpause | Order::AbortFailover
+            Order::Configure(_)
+                | Order::Pause(..)
+                | Order::Unpause
+                | Order::AbortFailover
+                | Order::Save
         ),
         _ => false,
     }

@@ -65,7 +65,6 @@ impl Server {
     }
 
     pub(super) fn on_loaded(&mut self, cx: &Cx<'_>, out: &mut Out) {
-        self.finish_start(cx, out);
         let Some(LinkState::Loading(position)) = self.master.as_ref().map(MasterLink::state) else {
             return;
         };

@@ -207,6 +207,7 @@ impl Server {
                     // Any error aborts the failover (`syncCommand`, `syncWithMaster`).
                     out.transmit(link, Message::TryLater);
                 } else {
+                    assert!(!is_failover || self.master.is_none(), "a successor is a master");
                     self.on_psync(cx, link.peer, next, out);
                 }
             }

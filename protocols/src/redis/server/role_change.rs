@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sim_engine::{Meaning, NodeId};
 
 use super::full_sync::new_id;
-use super::{MasterLink, Server};
+use super::{LinkState, MasterLink, Server};
 use crate::redis::facts::Fact;
 use crate::redis::mutants::{FLUSH_ON_PROMOTION, TRIM_PINGS};
 use crate::redis::roles::Timer;
@@ -112,6 +112,7 @@ impl Server {
 }
 
 fn close(master: &MasterLink, out: &mut Out) {
+    assert!(!matches!(master.state, LinkState::Loading(_)), "a load ends before its link");
     out.close(master.link());
     out.cancel_timer(Timer::Reconnect);
     out.cancel_timer(Timer::Loaded);

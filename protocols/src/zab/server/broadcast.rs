@@ -48,6 +48,8 @@ impl Server {
         if leader.phase != Phase::Broadcast {
             return;
         }
+        let stays_open = change == Change::CloseSession && leader.sessions.is_open(session);
+        assert!(!stays_open, "no client can resume a session whose end is proposed");
         let zxid = leader.last.next();
         // A carry would produce an epoch that no quorum has accepted. An election starts a new
         // epoch and resets the counter (`Leader.propose`).

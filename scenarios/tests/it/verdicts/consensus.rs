@@ -217,3 +217,9 @@ fn timeouts_in_ticks_that_cannot_decide_an_election_are_named() {
 fn a_race_that_no_eligible_candidate_can_win_is_named() {
     assert_result(&with_regression("raft-endless-race"), "s.json", 0, "with an old log");
 }
+
+#[test]
+fn an_account_that_begins_overdrawn_is_refused() {
+    let words = "txn2-chaos --set nodes.3.role.participant.accounts.fay=-1";
+    assert_result(&Folder::new("verdicts-consensus"), words, 2, "`fay` begins below 0");
+}

@@ -1,13 +1,14 @@
 //! The changes that a master makes without a command and without votes.
 
-use sim_engine::{Delivery, Invariant, InvariantInfo, Reads, Violation};
+use sim_engine::{Delivery, Effect, Invariant, InvariantInfo, Reads, Violation};
 
 use super::evidence::{NodeSet, files, header};
 use super::{Step, violation};
 use crate::kit::safety;
 use crate::redis::cluster::facts::ClusterFact::{BecameReplicaOf, EpochCollision};
-use crate::redis::facts::Fact::Cluster;
+use crate::redis::facts::Fact::{Cluster, Process};
 use crate::redis::invariants::slot;
+use crate::redis::process::ProcessFact::DiskErrorExit;
 use crate::redis::{RedisConfig, RedisNode};
 
 /// A needless epoch can undo a failover, and a needless demotion deletes imported keys.
@@ -24,8 +25,8 @@ impl ChangesHaveCauses {
     pub(super) const INFO: InvariantInfo = safety(
         "changes-have-causes",
         "masters change only for a cause",
-        "an epoch collides only with that of a master, and a claim demotes only a master that has \
-         had slots",
+        "an epoch collides only with that of a master, a claim demotes only a master that has had \
+         slots, and a node that cannot save its table exits",
     );
 }
 
@@ -64,6 +65,12 @@ impl Invariant<RedisNode> for ChangesHaveCauses {
                 Cluster(BecameReplicaOf { was_master: true, .. }) => (
                     self.owners.contains(look.node),
                     "becomes a replica, although it has lost no slots",
+                ),
+                // A step that a crash has cut short shows no memory, and may lack its halt.
+                Process(DiskErrorExit { file: "nodes.conf" }) => (
+                    look.memory(look.node).is_none()
+                        || look.released.iter().any(|it| matches!(it.effect, Effect::Halt)),
+                    "goes on with a table that it cannot save",
                 ),
                 _ => continue,
             };

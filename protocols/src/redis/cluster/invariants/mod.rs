@@ -13,6 +13,7 @@ mod failures;
 mod handovers;
 mod health;
 mod keys;
+mod links;
 mod manual;
 mod recovery;
 mod redirects;

@@ -5,6 +5,7 @@ use std::iter::successors;
 use sim_engine::{Delivery, Duration, Instant, InvariantInfo, NodeId, Recovery, Violation};
 
 use super::clocks::{Clocks, LATE_PINGS, LATE_SNAPSHOT};
+use super::links::{DeadLinks, LOST_PING};
 use super::recovery::{Times, instability, views};
 use super::settling::{BORROWED_EPOCH, BorrowedEpochs, Condition};
 use super::strangers::subcommand;
@@ -37,6 +38,7 @@ pub(super) struct MembersRejoin {
     /// The nodes that were sent `CLUSTER REPLICATE`.
     reassigned: Vec<NodeId>,
     clocks: Clocks,
+    links: DeadLinks,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -114,11 +116,15 @@ fn check_state(
     node: &Member,
     recovery: &Recovery<'_, RedisNode>,
     clocks: &Clocks,
+    links: &DeadLinks,
 ) -> Option<Violation> {
     let name = recovery.node_list().name(id);
     let is_served =
         |(_, owner): (_, Option<NodeId>)| owner.is_some_and(|owner| recovery.is_up(owner));
-    let suspect = node.pfail.iter().chain(node.fail.keys()).find(|peer| recovery.is_up(**peer));
+    let is_hidden = |peer: &NodeId| links.is_hidden(id, *peer, recovery);
+    let suspects = node.pfail.iter().chain(node.fail.keys()).filter(|peer| recovery.is_up(**peer));
+    // A suspicion without an excuse comes first.
+    let suspect = suspects.min_by_key(|peer| is_hidden(peer));
     let why = match suspect {
         Some(peer) => format!("{name} still suspects {}", recovery.node_list().name(*peer)),
         None if !node.is_ok && node.conf().map.parts(0..SLOTS).all(is_served) => {
@@ -129,7 +135,8 @@ fn check_state(
     // Only the reply to an own ping clears FAIL.
     let is_late = suspect.is_some_and(|peer| node.fail.contains_key(peer))
         && clocks.is_set_back(id, Times::of(recovery).gossip(), recovery);
-    Some(Violation::new(why, []).exempt_if(is_late, LATE_PINGS))
+    let violation = Violation::new(why, []).exempt_if(is_late, LATE_PINGS);
+    Some(violation.exempt_if(suspect.is_some_and(is_hidden), LOST_PING))
 }
 
 impl Condition for MembersRejoin {
@@ -156,10 +163,12 @@ impl Condition for MembersRejoin {
 
     fn look(&mut self, look: &Step<'_>) {
         self.clocks.look(look);
+        self.links.look(look);
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         self.clocks.delivered(delivery);
+        self.links.delivered(delivery);
         if let Message::Stream(_) | Message::Backlog(_) = delivery.message {
             let stream = Stream { from: delivery.from, at: delivery.at };
             *slot(&mut self.streams, delivery.to) = Some(stream);
@@ -188,7 +197,7 @@ impl Condition for MembersRejoin {
         let mut findings = Findings::default();
         for (id, node) in views.iter() {
             findings.extend(self.check_replica(*id, node, recovery, epochs));
-            findings.extend(check_state(*id, node, recovery, &self.clocks));
+            findings.extend(check_state(*id, node, recovery, &self.clocks, &self.links));
         }
         findings.result().map(|()| count(views.keys()).into())
     }

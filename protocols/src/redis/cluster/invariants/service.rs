@@ -10,6 +10,7 @@ use super::strangers::{Strangers, joins, subcommand};
 use super::{Step, member};
 use crate::kit::{RecoveryWatch, impairment, reply_limit, to_u64, too_slow};
 use crate::redis::admin::Admin;
+use crate::redis::cluster::client::CONNECTION_LOST;
 use crate::redis::cluster::layout::settings;
 use crate::redis::cluster::node::{Member, NOT_SERVED, count};
 use crate::redis::config::AppendFsync;
@@ -96,9 +97,11 @@ fn obstacle(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     let lost = servers(node_list).find(|id| !recovery.is_up(*id));
     // A client remembers one silent node, so it tries its old owner again after each other one.
     let down = to_u64(servers(node_list).count() - running.len());
-    let attempts = 2 * down.max(1);
-    let of_client = |role: &RedisRole| {
+    let of_client = |id: NodeId, role: &RedisRole| {
         let RedisRole::Client(client) = role else { return None };
+        // A node that has restarted counts as silent once, when its old connection breaks.
+        let restarted = if down > 0 { broken_connections(id, recovery) } else { 0 };
+        let attempts = 2 * down.max(1) + to_u64(restarted.min(running.len()));
         let give_up = client.give_up.unwrap_or(recovery.config().client_give_up);
         let retry = client.retry.unwrap_or(recovery.config().client_retry);
         let contact = if client.keeps_contact { lost } else { None };
@@ -110,8 +113,16 @@ fn obstacle(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     };
     instability(recovery)
         .or_else(|| impairment(recovery, &running))
-        .or_else(|| node_list.iter().find_map(|(_, node_spec)| of_client(&node_spec.role)))
+        .or_else(|| node_list.iter().find_map(|(id, node_spec)| of_client(id, &node_spec.role)))
         .or_else(|| too_slow("rejoining", settling_time(recovery), recovery.window.length()))
+}
+
+/// The number of operations of a client that have lost their connection during the recovery.
+fn broken_connections(client: NodeId, recovery: &Recovery<'_, RedisNode>) -> usize {
+    let own = recovery.history.operations.iter().filter(|record| record.client == client);
+    let ends = own.filter_map(|record| record.ended.as_ref());
+    let recent = ends.filter(|ended| ended.at >= recovery.window.since);
+    recent.filter(|ended| ended.ending == Ending::Unknown(CONNECTION_LOST)).count()
 }
 
 /// Returns why a running node need not find a master for each slot.

@@ -12,7 +12,7 @@ use crate::redis::state::Reply;
 use crate::vec_map::VecMap;
 
 /// A node notices a timeout in its next periodic work, which can be slightly late.
-const DETECTION: Duration = TICK.times(2);
+pub(super) const DETECTION: Duration = TICK.times(2);
 
 #[derive(Debug, Default)]
 pub(super) struct Silence {

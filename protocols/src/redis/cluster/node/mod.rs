@@ -248,7 +248,7 @@ impl Member {
         self.nodes.iter().copied().filter(move |node| self.conf().master(*node) == Some(master))
     }
 
-    const fn is_small(&self) -> bool {
+    pub(in crate::redis::cluster) const fn is_small(&self) -> bool {
         self.servers <= SMALL
     }
 

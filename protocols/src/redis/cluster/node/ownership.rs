@@ -22,8 +22,9 @@ impl Member {
         if self.conf().master(from) == master {
             return;
         }
-        // A replica owns no slots. They stay unassigned until a master claims them.
-        if master.is_some() && self.conf().has_slots(from) {
+        // A replica owns no slots, so an owner with a new role has become one. Its slots stay
+        // unassigned until a master claims them.
+        if self.conf().has_slots(from) {
             self.edit(&Edit::Assign(self.conf().map.slots(from), None));
         }
         self.edit(&Edit::Role(from, master));

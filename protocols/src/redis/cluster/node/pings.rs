@@ -40,6 +40,8 @@ impl Member {
     }
 
     pub(super) fn begin_handshake(&mut self, cx: &Cx<'_>, peer: NodeId, sends_meet: bool) {
+        // On an old link, the pong to an earlier ping would end the handshake before its `MEET`.
+        assert!(!sends_meet || !self.links.contains_key(&peer), "`MEET` needs a new link");
         let until = cx.monotonic() + node_timeout(cx).max(Duration::secs(1));
         self.handshakes.entry(peer).or_insert(Handshake { until, sends_meet });
     }
