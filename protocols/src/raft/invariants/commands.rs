@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Delivery, Instant, Invariant, InvariantInfo, Look, Moment, NodeId, Violation};
+use sim_engine::{
+    Delivery, Instant, Invariant, InvariantInfo, Look, Moment, NodeId, Reads, Violation,
+};
 
 use super::{entry_mut, server};
 use crate::kit::safety;
@@ -123,6 +125,8 @@ pub(super) struct CommandsTakeEffect {
     /// The latest configuration in the log of each server.
     latest: Vec<Option<Arc<Membership>>>,
     departures: Departures,
+    /// Whether a server has got a command, or has had a change that a leader must complete.
+    has_changes: bool,
     exercised: u64,
 }
 
@@ -269,6 +273,7 @@ impl Invariant<RaftNode> for CommandsTakeEffect {
     }
 
     fn commanded(&mut self, at: Instant, node: NodeId, command: &Admin) {
+        self.has_changes = true;
         self.orders.retain(|order| order.node != node);
         self.orders.push(Order { at, node, command: command.clone() });
     }
@@ -286,6 +291,10 @@ impl Invariant<RaftNode> for CommandsTakeEffect {
     }
 
     fn look(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
+        // Until then, it is enough to follow the configurations, which change only with the log.
+        if !self.has_changes && !look.has(Reads::WRITES.and(Reads::INCARNATIONS)) {
+            return Ok(());
+        }
         let command = self.take_order(look);
         self.departures.check(look)?;
         let Some(server) = server(look, look.node) else { return Ok(()) };
@@ -301,6 +310,7 @@ impl Invariant<RaftNode> for CommandsTakeEffect {
         }
         let (_, latest) = server.configs.latest();
         if !known.as_ref().is_some_and(|known| Arc::ptr_eq(known, latest)) {
+            self.has_changes |= latest.auto_leave() || !latest.is_voter(server.id);
             *known = Some(Arc::clone(latest));
         }
         Ok(())

@@ -115,6 +115,9 @@ impl ManualFailovers {
         let has_input = std::mem::take(&mut process.has_input);
         let has_grown = !has_input && before.zip(offset).is_some_and(|(old, new)| old < new);
 
+        if cue.is_none() && !has_facts && !has_grown {
+            return Ok(());
+        }
         let Some(node) = node.filter(|it| was_idle && !it.server.defers_events()) else {
             return Ok(());
         };

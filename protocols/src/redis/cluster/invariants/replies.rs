@@ -132,14 +132,15 @@ impl Invariant<RedisNode> for RepliesFollowTables {
 
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
         let request = slot(&mut self.requests, look.node).take();
-        let debt = request.and_then(|it| self.debt(look, it));
+        if look.moment == Moment::Boot {
+            slot(&mut self.debts, look.node).clear();
+        }
+        if let Some(debt) = request.and_then(|it| self.debt(look, it)) {
+            slot(&mut self.debts, look.node).push(debt);
+        }
         let failover = self.failovers.look(look, self.earlier.of(look).is_some());
         self.earlier.note(look);
         let debts = slot(&mut self.debts, look.node);
-        if look.moment == Moment::Boot {
-            debts.clear();
-        }
-        debts.extend(debt);
         if debts.is_empty() {
             return failover;
         }

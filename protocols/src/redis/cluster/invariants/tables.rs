@@ -3,7 +3,8 @@
 use std::ops::Range;
 
 use sim_engine::{
-    Delivery, Duration, EventId, Instant, Invariant, InvariantInfo, Moment, NodeId, Violation,
+    Delivery, Duration, EventId, Instant, Invariant, InvariantInfo, Moment, NodeId, Reads,
+    Violation,
 };
 
 use super::earlier::Earlier;
@@ -87,8 +88,8 @@ impl Arrival {
         let is_settled = |(mut part, owner): (Range<u16>, Option<NodeId>)| {
             owner.is_some_and(is_recent) || part.all(|slot| before.is_importing(slot))
         };
-        let mut parts = self.claim.slots.ranges().flat_map(|range| after.map.parts(range));
-        is_recent(self.subject) && parts.all(is_settled)
+        let is_range_settled = |range| after.map.parts(range).all(is_settled);
+        is_recent(self.subject) && self.claim.slots.ranges().all(is_range_settled)
     }
 
     /// Only a sender that has become a replica leaves slots without an owner, and only an
@@ -169,9 +170,10 @@ impl TablesFollowMessages {
             let is_back = ban.node == look.node && has(after) && !has(before);
             is_back && look.machine(ban.node).monotonic < ban.until
         };
+        let has_new_owners = look.has(Reads::WRITES) && before.map != after.map;
         if !arrival.is_adopted(before, after) {
             Some("ignores the role, an epoch or a claim in a message")
-        } else if before.map != after.map && arrival.has_side_effect(before, after) {
+        } else if has_new_owners && arrival.has_side_effect(before, after) {
             Some("changes the owner of a slot without a cause")
         } else if self.bans.iter().any(is_broken) {
             Some("adds a node again within 60 s after CLUSTER FORGET")
@@ -228,7 +230,9 @@ impl Invariant<RedisNode> for TablesFollowMessages {
         if look.moment == Moment::Boot {
             self.bans.retain(|ban| ban.node != look.node);
         }
-        self.check_facts(look)?;
+        if look.has(Reads::FACTS) {
+            self.check_facts(look)?;
+        }
         let arrival = self.arrival.take().filter(|it| it.event == look.event);
         let failure = self.failure.take().filter(|(event, _)| *event == look.event);
         let mut fault = arrival.and_then(|it| self.check_arrival(look, &it));

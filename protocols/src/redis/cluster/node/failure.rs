@@ -2,7 +2,6 @@
 
 use sim_engine::{Duration, Instant, NodeId};
 
-use super::gossip::ids;
 use super::{Member, node_timeout};
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::mutants::{
@@ -67,9 +66,8 @@ impl Member {
 
     /// Processes the gossip of a master. An entry without a flag withdraws its report.
     pub(super) fn on_reports(&mut self, cx: &Cx<'_>, from: NodeId, gossip: &Gossip, out: &mut Out) {
-        let reported = gossip.drawn.iter().flat_map(|run| self.reports.suspects(ids(run)));
-        let healthy: Vec<_> =
-            reported.filter(|it| gossip.failing.binary_search(it).is_err()).collect();
+        let mut healthy = self.reports.suspects(&gossip.drawn);
+        healthy.retain(|node| gossip.failing.binary_search(node).is_err());
         if healthy.is_empty() && gossip.failing.is_empty() {
             return;
         }

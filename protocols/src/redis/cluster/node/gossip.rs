@@ -4,6 +4,7 @@
 //! cluster, and most of the work of its simulation: the times are one dense array, and a section
 //! is a slice of it.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use sim_engine::NodeId;
@@ -47,8 +48,22 @@ fn indexes(run: &Range<u16>) -> Range<usize> {
     usize::from(run.start)..usize::from(run.end)
 }
 
-pub(super) const fn ids(run: &Range<u16>) -> Range<NodeId> {
-    NodeId::new(run.start)..NodeId::new(run.end)
+/// Returns the drawn nodes that a table has, in the order of the draw.
+pub(super) fn drawn_keys<V>(table: &BTreeMap<NodeId, V>, drawn: &[Range<u16>]) -> Vec<NodeId> {
+    let mut keys = Vec::new();
+    if table.is_empty() {
+        return keys;
+    }
+    for run in drawn {
+        let first = NodeId::new(run.start);
+        // A small cluster draws single nodes, and a lookup is much cheaper than a range.
+        if run.len() > 1 {
+            keys.extend(table.range(first..NodeId::new(run.end)).map(|(node, _)| *node));
+        } else if !run.is_empty() && table.contains_key(&first) {
+            keys.push(first);
+        }
+    }
+    keys
 }
 
 impl Pongs {
@@ -112,10 +127,9 @@ impl Member {
         let wanted = (known / 10).max(3).min(known.saturating_sub(2));
         let drawn = if known <= SMALL { self.draw_nodes(cx, wanted) } else { draw_run(cx, wanted) };
         let mut pongs = Vec::with_capacity(drawn.iter().map(Range::len).sum());
-        let mut failing = Vec::new();
+        let mut failing = drawn_keys(&self.fail, &drawn);
         for run in &drawn {
             pongs.extend(self.pongs.times[indexes(run)].iter().map(|time| on_wire(*time)));
-            failing.extend(self.fail.range(ids(run)).map(|(node, _)| *node));
         }
         let is_drawn = |node: &NodeId| drawn.iter().any(|run| run.contains(&node.number()));
         failing
@@ -133,15 +147,18 @@ impl Member {
 
     /// The draw of `clusterSendPing`.
     fn draw_nodes(&self, cx: &mut Cx<'_>, wanted: u32) -> Vec<Range<u16>> {
-        let mut drawn = Vec::new();
+        let mut drawn = Vec::with_capacity(usize::try_from(wanted).unwrap_or(0));
         for _ in 0..wanted * 3 {
             let node = self.random_node(cx);
             let run = node.number()..node.number() + 1;
+            if node == self.id || drawn.contains(&run) {
+                continue;
+            }
             let is_suspected = self.pfail.contains(&node) && !cx.mutant(NO_PFAIL_IN_GOSSIP);
             let is_useful =
                 !self.is_small() || self.conf().has_slots(node) || self.links.contains_key(&node);
-            let is_peer = node != self.id && self.conf().identity(node).address.is_some();
-            if is_peer && is_useful && !is_suspected && !drawn.contains(&run) {
+            let has_address = self.conf().identity(node).address.is_some();
+            if has_address && is_useful && !is_suspected {
                 drawn.push(run);
             }
             if count(&drawn) == wanted {
@@ -160,12 +177,8 @@ impl Member {
         // A time from a clock that is ahead would postpone the pings, and with them the detection
         // of a failure (`clusterProcessGossipSection`).
         let limit = if cx.mutant(FUTURE_PONGS) { PINGED / 2 } else { wall_clock(cx) + SECOND / 2 };
-        let mut suspected = gossip.failing.clone();
-        if self.reports.has_suspects() {
-            for run in &gossip.drawn {
-                suspected.extend(self.reports.suspects(ids(run)));
-            }
-        }
+        let mut suspected = self.reports.suspects(&gossip.drawn);
+        suspected.extend(&gossip.failing);
         self.pongs.merge(gossip, limit, &suspected);
         if count(&self.nodes) < self.servers || !gossip.moved.is_empty() {
             self.learn_nodes(cx, gossip, out);

@@ -5,6 +5,8 @@ use std::ops::Range;
 
 use sim_engine::{Duration, Instant, NodeId};
 
+use super::gossip::drawn_keys;
+
 /// The reports that a node has received. A report is one bit, because each of 500 masters can
 /// report 500 nodes to each node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -30,12 +32,8 @@ impl Reports {
         self.counts.get(&suspect).copied().unwrap_or(0)
     }
 
-    pub(super) fn has_suspects(&self) -> bool {
-        !self.counts.is_empty()
-    }
-
-    pub(super) fn suspects(&self, among: Range<NodeId>) -> impl Iterator<Item = NodeId> {
-        self.counts.range(among).map(|(node, _)| *node)
+    pub(super) fn suspects(&self, drawn: &[Range<u16>]) -> Vec<NodeId> {
+        drawn_keys(&self.counts, drawn)
     }
 
     /// Returns the reporters of a node, with the times of their reports.
