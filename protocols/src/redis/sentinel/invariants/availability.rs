@@ -230,6 +230,14 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         if !is_running && stuck > 0 && able < votes_needed(sentinel, &config(sentinel)) {
             return Err(violation.exempt_if(true, UNFINISHED));
         }
+        // A Sentinel that names another master neither agrees nor votes.
+        let allies = views.iter().filter(|view| view.master == sentinel.master().node).count();
+        let split = self.failovers.limit_of_rival(sentinel.id, &views, end.node_list());
+        if allies < votes_needed(sentinel, &config(sentinel))
+            && let Some(limit) = split
+        {
+            return Err(violation.exempt_if(true, limit));
+        }
         let violation = violation.exempt_if(overlap.is_some(), OVERLAP);
         Err(violation.exempt_if(self.is_outnumbered(end, sentinel), COUNTED_TWICE))
     }

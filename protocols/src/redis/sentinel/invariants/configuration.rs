@@ -12,6 +12,7 @@ use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
+use crate::redis::invariants::server;
 use crate::redis::roles::RedisRole;
 use crate::redis::state::SubjectKind;
 use crate::vec_map::VecMap;
@@ -51,7 +52,13 @@ impl FactInvariant<RedisNode> for PromotedBeforeAnnounced {
                 let why = format!("{} names {}, which is a replica", name(look.node), name(*to));
                 Err(Violation::new(why, [event]))
             }
-            _ => Ok(false),
+            // A crash can discard the fact of a promotion, and leave the rewritten configuration.
+            _ => {
+                if server(look.memory(look.node)).is_some_and(|own| own.master().is_none()) {
+                    self.promoted.insert(look.node);
+                }
+                Ok(false)
+            }
         }
     }
 }

@@ -123,6 +123,18 @@ impl Failovers {
         self.overlapping.iter().any(|configuration| configuration.epoch == epoch)
     }
 
+    /// Returns the known limit by which another Sentinel has another master in the same epoch.
+    pub(super) fn limit_of_rival(
+        &self,
+        sentinel: NodeId,
+        views: &[View],
+        node_list: &NodeList<RedisRole>,
+    ) -> Option<&'static str> {
+        let own = views.iter().find(|view| view.sentinel == sentinel)?;
+        let mut rivals = views.iter().filter(|view| view.master != own.master);
+        rivals.find_map(|rival| self.known_limit([*own, *rival], node_list))
+    }
+
     /// Returns the known limit that explains why two views differ. Other disagreements are bugs.
     pub(super) fn known_limit(
         &self,
