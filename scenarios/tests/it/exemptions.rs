@@ -63,6 +63,7 @@ fn limits_of_wipes_addresses_and_old_votes_are_named() {
         ("cluster-wins-old-election", "", "views-converge", "an old election"),
         ("cluster-ping-is-lost", "", "members-rejoin", "lost with the power of its peer"),
         ("sentinel-wiped-voter-splits-the-epoch", "", "failed-master-replaced", "at epoch 0"),
+        ("sentinel-misses-a-failover", "", "failed-master-replaced", "has missed a failover"),
         ("sentinel-counted-twice", "", "failed-master-replaced", "counts twice"),
         ("cluster-new-owner-stays-down", "", "views-converge", "with its former owner"),
         ("txn3-forgotten-vote-misses-the-commit", "", "linearizability", "does not bind"),

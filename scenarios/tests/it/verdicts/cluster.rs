@@ -101,7 +101,7 @@ fn each_node_must_rejoin() {
 #[test]
 fn random_settings_allow_the_time_to_rejoin() {
     // This seed draws round trips beyond the node timeout.
-    let words = "redis-cluster-chaos --randomize --seed 333";
+    let words = "redis-cluster-chaos --randomize --seed 525";
     let folder = Folder::new("verdicts-cluster");
     for part in ["Messages take 20–400 ms", r#""node_timeout":"500ms""#, "held members-rejoin"] {
         assert_result(&folder, words, 0, part);

@@ -7,7 +7,7 @@ use sim_engine::{
 use super::ending::SLACK;
 use super::overlap::{Failovers, OVERLAP, View};
 use super::promotable::has_candidate;
-use super::reverted::{OVERRULED, Reverted};
+use super::reverted::Reverted;
 use super::sentinel;
 use super::silence::{PING_DELAY, Pongs};
 use crate::kit::quorum::majority;
@@ -91,6 +91,45 @@ impl FailedMasterReplaced {
         let is_down = master.down_since.or(loading).is_some_and(is_old);
         let is_replaced = sentinel.failover().phase >= Phase::ReconfSlaves;
         !is_replaced && (is_silent || is_ignored || is_down)
+    }
+
+    /// The known limit by which too few running Sentinels can agree with this one and vote for it.
+    fn limit_of_support(
+        &self,
+        end: &End<'_, RedisNode>,
+        waiting: &Sentinel,
+        views: &[View],
+    ) -> Option<&'static str> {
+        let running = || sentinels(end.node_list()).filter_map(|node| sentinel(end.memory(node)));
+        let needed = votes_needed(waiting, &settings(end, waiting));
+        let master = waiting.master().node;
+
+        // `silence-is-noticed` compares that number with the commands that were sent.
+        let is_blind = |other: &&Sentinel| {
+            !other.master().is_down() && other.master().link.pending() >= u64::from(PENDING_MAX)
+        };
+        let blind = running().filter(is_blind).count();
+        if blind > 0 && running().count() - blind < needed {
+            return Some(BACKLOG);
+        }
+
+        // Such a leader still monitors the old master, so it neither agrees nor votes.
+        let is_stuck = |other: &&Sentinel| {
+            other.failover().phase >= Phase::ReconfSlaves
+                && other.current_master() == master
+                && self.could_not_finish(end, other)
+        };
+        let stuck = running().filter(is_stuck).count();
+        if end.memory(master).is_none() && stuck > 0 && running().count() - stuck < needed {
+            return Some(UNFINISHED);
+        }
+
+        // Nor does a Sentinel that names another master.
+        let allies = views.iter().filter(|view| view.master == master).count();
+        if allies < needed {
+            return self.failovers.limit_of_rival(waiting.id, views, end.node_list());
+        }
+        None
     }
 
     /// Returns `true` if the promoted replica fell silent before the timeout of the failover, or if
@@ -196,10 +235,14 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         if is_running && let Some(limit) = self.reverted.limit_of(sentinel.master().node) {
             return Err(violation.exempt_if(true, limit));
         }
-        let is_overruled = is_demoted && self.reverted.is_overruled(sentinel.master().node);
         let is_hopeless = || current().any(|(_, it)| !has_candidate(end, it, &self.pongs));
-        if is_overruled && self.lacks_replica && overlap.is_none() && is_hopeless() {
-            return Err(violation.exempt_if(true, OVERRULED));
+        if is_demoted
+            && let Some(limit) = self.reverted.limit_of_demotion(sentinel.master().node)
+            && self.lacks_replica
+            && overlap.is_none()
+            && is_hopeless()
+        {
+            return Err(violation.exempt_if(true, limit));
         }
         // A clock that has gone back stops `INFO`, so a Sentinel can judge by an old reply.
         let has_wrong_times = |node| end.machine(node).had_clock_fault(Instant::default());
@@ -211,31 +254,7 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         if self.left_out.contains(&sentinel.master().node) && self.lacks_replica && is_proved() {
             return Err(violation.exempt_if(true, TOO_OLD));
         }
-        // `silence-is-noticed` compares that number with the commands that were sent.
-        let is_blind = |other: &Sentinel| {
-            !other.master().is_down() && other.master().link.pending() >= u64::from(PENDING_MAX)
-        };
-        let blind = running().filter(|(_, other)| is_blind(other)).count();
-        if blind > 0 && running().count() - blind < votes_needed(sentinel, &config(sentinel)) {
-            return Err(violation.exempt_if(true, BACKLOG));
-        }
-        // Such a leader still monitors the old master, so it neither agrees nor votes.
-        let is_stuck = |other: &Sentinel| {
-            other.failover().phase >= Phase::ReconfSlaves
-                && other.current_master() == sentinel.master().node
-                && self.could_not_finish(end, other)
-        };
-        let stuck = running().filter(|(_, other)| is_stuck(other)).count();
-        let able = running().count() - stuck;
-        if !is_running && stuck > 0 && able < votes_needed(sentinel, &config(sentinel)) {
-            return Err(violation.exempt_if(true, UNFINISHED));
-        }
-        // A Sentinel that names another master neither agrees nor votes.
-        let allies = views.iter().filter(|view| view.master == sentinel.master().node).count();
-        let split = self.failovers.limit_of_rival(sentinel.id, &views, end.node_list());
-        if allies < votes_needed(sentinel, &config(sentinel))
-            && let Some(limit) = split
-        {
+        if let Some(limit) = self.limit_of_support(end, sentinel, &views) {
             return Err(violation.exempt_if(true, limit));
         }
         let violation = violation.exempt_if(overlap.is_some(), OVERLAP);

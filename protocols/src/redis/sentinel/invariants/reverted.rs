@@ -1,9 +1,10 @@
 //! The promoted servers that have become replicas again.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use sim_engine::{Delivery, Instant, Look, Moment, NodeId, Reads};
 
+use super::overlap::View;
 use crate::redis::RedisNode;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::server;
@@ -14,8 +15,10 @@ const REVERTED: &str = "a promoted server restarts as a replica if its CONFIG RE
                         (Redis, sentinel.c, sentinelSendSlaveOf)";
 const LOST: &str = "a promoted server restarts as a replica if its disk has lost the rewritten \
                     configuration (Redis, sentinel.c, sentinelSendSlaveOf)";
-pub(super) const OVERRULED: &str = "the leader of an earlier failover can make a promoted server a \
-                                    replica again (Redis, sentinel.c, sentinelFailoverDetectEnd)";
+const OVERRULED: &str = "the leader of an earlier failover can make a promoted server a replica \
+                         again (Redis, sentinel.c, sentinelFailoverDetectEnd)";
+const UNAWARE: &str = "a Sentinel that has missed a failover can make the new master a replica \
+                       again (Redis, sentinel.c, sentinelRefreshInstanceInfo)";
 
 /// A Sentinel ignores the reply to `CONFIG REWRITE`, and never repeats a promotion. It considers a
 /// master that reports the role of a replica down only 20 s later than a silent one. The replicas
@@ -28,8 +31,8 @@ pub(super) struct Reverted {
     restarted: BTreeMap<NodeId, &'static str>,
     /// The last promotion by each Sentinel.
     choices: BTreeMap<NodeId, Choice>,
-    /// The promoted servers that were then told to follow the choice of an earlier failover.
-    overruled: BTreeSet<NodeId>,
+    /// The promoted servers that were then told to follow an earlier master, and the limit.
+    overruled: BTreeMap<NodeId, &'static str>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -60,6 +63,15 @@ impl Promotion {
     }
 }
 
+/// Returns `true` if the sender still announces `master`, and another Sentinel announces the
+/// receiver in a later epoch.
+fn has_missed_failover(delivery: &Delivery<'_, RedisNode>, master: NodeId) -> bool {
+    let views = View::all(delivery.node_list(), |node| delivery.memory(node));
+    let Some(own) = views.iter().find(|view| view.sentinel == delivery.from) else { return false };
+    let is_later = |view: &View| view.master == delivery.to && view.epoch > own.epoch;
+    own.master == master && views.iter().any(is_later)
+}
+
 impl Reverted {
     pub(super) const READS: Reads = Reads::FACTS.and(Reads::INCARNATIONS);
 
@@ -79,12 +91,14 @@ impl Reverted {
             self.choices.insert(delivery.from, Choice { server, at: delivery.at });
             return;
         };
-        if let Some(promotion) = last_promotion
-            && let Some(choice) = self.choices.get(&delivery.from)
+        let Some(promotion) = last_promotion else { return };
+        if let Some(choice) = self.choices.get(&delivery.from)
             && choice.server == *master
             && choice.at < promotion.at
         {
-            self.overruled.insert(server);
+            self.overruled.insert(server, OVERRULED);
+        } else if has_missed_failover(delivery, *master) {
+            self.overruled.insert(server, UNAWARE);
         }
     }
 
@@ -114,9 +128,9 @@ impl Reverted {
         self.restarted.get(&server).copied()
     }
 
-    /// Returns `true` if the leader of an earlier failover has undone the promotion of the server.
-    pub(super) fn is_overruled(&self, server: NodeId) -> bool {
-        self.overruled.contains(&server)
+    /// The known limit by which a Sentinel has undone the promotion of the server.
+    pub(super) fn limit_of_demotion(&self, server: NodeId) -> Option<&'static str> {
+        self.overruled.get(&server).copied()
     }
 
     fn forget(&mut self, server: NodeId) {
