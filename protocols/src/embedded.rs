@@ -165,7 +165,8 @@ macro_rules! timers {
             /// Of the embedded timers, a scenario can fire only that of an election.
             fn named(name: &str) -> Option<Self> {
                 let embedded = None$(.or(<$alarm>::named(name).map(Self::$part)))+;
-                Alarm::named(name).map(Self::$own).or(embedded.filter(|_| name == "election"))
+                let embedded = if name == "election" { embedded } else { None };
+                Alarm::named(name).map(Self::$own).or(embedded)
             }
         }
 

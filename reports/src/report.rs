@@ -211,8 +211,11 @@ pub(crate) fn violations(trace: &Trace) -> impl Iterator<Item = (&TraceEvent, &'
 pub(crate) fn wrong_reply<'a>(trace: &'a Trace, violation: &TraceEvent) -> Option<&'a TraceEvent> {
     let EventKind::Violated { witness, .. } = &violation.what else { return None };
     let is_of_history = trace.meanings(violation).contains(&Meaning::InconsistentHistory);
+    if !is_of_history {
+        return None;
+    }
     // A write that it contradicts can end later.
-    let last = declared_end(trace, violation).or(witness.iter().max()).filter(|_| is_of_history)?;
+    let last = declared_end(trace, violation).or(witness.iter().max())?;
     let first = trace.events.partition_point(|event| event.id < *last);
     let mut events = trace.events[first..].iter().take_while(|event| event.id == *last);
     events.find(|event| matches!(event.what, EventKind::Finished { ending: Ending::Ok(_), .. }))

@@ -53,8 +53,10 @@ impl Translations {
     pub fn load(lang: Lang, paths: &[String]) -> Result<Self, Problem> {
         let mut files = Vec::new();
         let mut added = Vec::new();
-        for (name, text) in chinese().filter(|_| lang == Lang::Zh) {
-            files.push((name.to_owned(), parse(name, text)?));
+        if lang == Lang::Zh {
+            for (name, text) in chinese() {
+                files.push((name.to_owned(), parse(name, text)?));
+            }
         }
         for path in paths {
             let stem = std::path::Path::new(path).file_stem().unwrap_or_default();

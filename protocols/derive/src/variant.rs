@@ -140,7 +140,7 @@ impl Variant<'_> {
     /// The single field of a variant like `Vote(VoteReply)`.
     pub(crate) fn only_field(&self) -> Option<&Field> {
         let Fields::Unnamed(fields) = self.fields else { return None };
-        fields.unnamed.first().filter(|_| fields.unnamed.len() == 1)
+        if fields.unnamed.len() == 1 { fields.unnamed.first() } else { None }
     }
 
     /// The names of all fields, and whether each is hidden from the details.

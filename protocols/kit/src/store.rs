@@ -230,7 +230,7 @@ impl Machine {
     /// Returns the stored result of a command that was already applied. Session 0 has no retries.
     pub fn answered(&self, request: &Request) -> Option<&Answer> {
         let is_retry = request.session != 0;
-        self.sessions.answered(request.session, request.seq).filter(|_| is_retry)
+        if is_retry { self.sessions.answered(request.session, request.seq) } else { None }
     }
 
     /// Executes a command and stores its result, even if it was already applied.

@@ -57,7 +57,11 @@ impl Node for Server {
             ring_size: config.size(),
             predecessor: ring.clockwise(own.id).next_back(),
             successors: ring.clockwise(own.id).skip(1).take(config.successors.into()).collect(),
-            fingers: (0..config.bits).filter(|_| config.fingers).map(finger).collect(),
+            fingers: if config.fingers {
+                (0..config.bits).map(finger).collect()
+            } else {
+                Vec::new()
+            },
             next_finger: 0,
             awaits_successor: false,
             open: VecMap::new(),
@@ -185,9 +189,9 @@ impl Server {
         let precedes = |peer: &Peer| own.order(peer.id) < own.order(key);
         let before = known().filter(precedes).max_by_key(|peer| own.order(peer.id));
         let beyond = cx.mutant(JUMP_BEYOND).then(|| known().find(|peer| !precedes(peer))).flatten();
-        let (to, is_last) = match before.filter(|_| precedes(&successor) && beyond.is_none()) {
-            Some(finger) => (finger.node, false),
-            None => (beyond.unwrap_or(successor).node, true),
+        let (to, is_last) = match before {
+            Some(finger) if precedes(&successor) && beyond.is_none() => (finger.node, false),
+            _ => (beyond.unwrap_or(successor).node, true),
         };
         match lookup.purpose {
             Purpose::Command if is_last => out.emit(Fact::LookupResolved { key, owner: to }),

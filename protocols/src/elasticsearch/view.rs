@@ -35,7 +35,7 @@ pub(super) fn standing(server: &Server) -> Standing {
 fn copy_on_bar(server: &Server) -> Option<&LocalShard> {
     let is_data = server.role == ElasticsearchRole::Data {};
     let has_one_shard = server.parts.applied.state.shards.len() == 1;
-    server.parts.shards.only().filter(|_| is_data && has_one_shard)
+    if is_data && has_one_shard { server.parts.shards.only() } else { None }
 }
 
 pub(super) fn meanings(server: &Server) -> Vec<Meaning> {
@@ -61,7 +61,8 @@ pub(super) fn of_memory(server: &Server) -> NodeView {
         },
         Row::plain("copies", if copies.is_empty() { "–".to_owned() } else { copies.join(" ") }),
     ];
-    let Some(local) = shards.only().filter(|_| server.disk.accepted.shards.len() == 1) else {
+    let only = if server.disk.accepted.shards.len() == 1 { shards.only() } else { None };
+    let Some(local) = only else {
         return NodeView { rows, ..of_disk(&server.disk) };
     };
     let checkpoints = local.copy.checkpoints;
@@ -74,7 +75,7 @@ pub(super) fn of_memory(server: &Server) -> NodeView {
 /// The translog is shown if the index has one shard.
 pub(super) fn of_disk(disk: &Disk) -> NodeView {
     let cells = |store: &Store| store.cells(store.global_checkpoint);
-    let store = disk.stores.values().next().filter(|_| disk.accepted.shards.len() == 1);
+    let store = if disk.accepted.shards.len() == 1 { disk.stores.values().next() } else { None };
     NodeView { cells: store.map(cells).unwrap_or_default(), rows: Vec::new() }
 }
 

@@ -97,7 +97,7 @@ impl Router<Server> for FailoverProxy {
     }
 
     fn wait(&self, cx: &Cx<'_>, timer: Timer) -> Option<Wait> {
-        self.current.wait(cx.config()).filter(|_| timer == Timer::RETRY)
+        if timer == Timer::RETRY { self.current.wait(cx.config()) } else { None }
     }
 
     fn on_event(

@@ -173,7 +173,8 @@ impl Channel {
 
     /// What its timer has waited for.
     fn wait(&self, cx: &Cx<'_>) -> Wait {
-        match self.open.as_ref().filter(|_| !self.is_idle()) {
+        let open = if self.is_idle() { None } else { self.open.as_ref() };
+        match open {
             None => waits::pause(cx.config(), self.line, self.limit),
             Some(open) if self.is_up() => {
                 waits::reply(cx.config(), self.line, open.peer, self.timeout)

@@ -131,7 +131,7 @@ impl Service for Server {
             Process::Controller(controller) => controller.epoch(),
             Process::Zookeeper(_) => None,
         };
-        controller_epoch.filter(|_| office == "controller")
+        if office == "controller" { controller_epoch } else { None }
     }
 
     fn view(&self) -> NodeView {

@@ -18,7 +18,10 @@ impl Owner {
 
     /// The client that drew this nonce.
     pub(super) fn client(self) -> Option<NodeId> {
-        u16::try_from(self.0 >> 48).ok().filter(|_| self != Self::THREAD).map(NodeId::new)
+        if self == Self::THREAD {
+            return None;
+        }
+        u16::try_from(self.0 >> 48).ok().map(NodeId::new)
     }
 }
 

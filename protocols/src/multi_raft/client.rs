@@ -55,7 +55,10 @@ impl Router<Server> for RouteCache {
     fn boot(cx: &Cx<'_>, _: &ClientOptions) -> Self {
         let config = cx.config();
         let is_old = matches!(&cx.node_spec().role, MultiRaftRole::Client(own) if own.old_map);
-        let map = config.old_map.as_ref().filter(|_| is_old).unwrap_or(&config.map).clone();
+        let map = match &config.old_map {
+            Some(old_map) if is_old => old_map.clone(),
+            _ => config.map.clone(),
+        };
         let replicas = config.groups().map(|group| config.replica_ids(group, cx.node_list()));
         let routes = replicas.map(|replicas| Route { replicas, leader: None, next: 0 }).collect();
         Self { map, routes, redirects: REDIRECTS_MAX }

@@ -172,7 +172,7 @@ pub enum AppendResult {
 impl Message {
     /// The sender's current term; `None` if the message does not contain it.
     pub fn sender_term(&self) -> Option<u64> {
-        self.epoch().filter(|_| !matches!(self, Self::PreVote(_) | Self::PreVoteReply(_)))
+        if matches!(self, Self::PreVote(_) | Self::PreVoteReply(_)) { None } else { self.epoch() }
     }
 
     /// The term of a message with which a leader asserts its leadership.

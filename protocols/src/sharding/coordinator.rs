@@ -117,7 +117,9 @@ impl Coordinator {
         let change = if cx.mutant(REBUILD_TABLE) { Map::rebuilt } else { Map::with_members };
         // The keys are still where the committed map has them, whatever was announced since.
         let mut plan = next(plan, change(plan.committed(), members, &|id| position(cx, id)));
-        plan.failed.extend(servers.iter().filter(|_| is_failure));
+        if is_failure {
+            plan.failed.extend(servers.iter());
+        }
         out.emit(Fact::MapAnnounced { version: plan.stage.version, command: command.to_string() });
         self.adopt(cx, &plan, out);
         Ok(())

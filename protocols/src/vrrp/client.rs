@@ -150,7 +150,7 @@ impl Router<Host> for ArpCache {
 
     /// A request ends the state `Stale`. Such an entry may have replaced the one that it has used.
     fn addressee(&self) -> Option<NodeId> {
-        self.router().filter(|_| !matches!(self, Self::Stale(_)))
+        if matches!(self, Self::Stale(_)) { None } else { self.router() }
     }
 
     fn wait(&self, cx: &Cx<'_>, alarm: Alarm) -> Option<Wait> {

@@ -365,7 +365,8 @@ fn etcd_server_ignores_candidates_during_the_lease() {
             let EtcdFact::IgnoredLease { remaining_ticks, .. } = fact else { return None };
             Some(*remaining_ticks)
         });
-        assert_eq!(ignored, left.filter(|_| !has_timed_out), "after {ticks} ticks");
+        let expected = if has_timed_out { None } else { left };
+        assert_eq!(ignored, expected, "after {ticks} ticks");
     }
 }
 

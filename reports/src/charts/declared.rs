@@ -212,7 +212,8 @@ impl Declared {
         let label = |x| (at(x, 5), if has_nodes { self.node(x) } else { x.to_string() });
         let step = round_up(n.div_ceil(LABELS_MAX));
         let rows = self.panels(1, |points, row| {
-            let top = points.iter().map(|it| it.1).max().filter(|_| !has_nodes).unwrap_or(top);
+            let top =
+                if has_nodes { top } else { points.iter().map(|it| it.1).max().unwrap_or(top) };
             for &(x, y) in points {
                 let height = share(y, top) * if step == 1 { 8 } else { 10 } / 10;
                 row.marks.push((Mark::Bar(at(x, 1)..at(x, 9), height), HUES[0]));

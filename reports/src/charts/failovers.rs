@@ -21,7 +21,8 @@ fn times(series: &Series, with_pauses: bool) -> Vec<u64> {
     sorted(failovers(series).filter_map(|failover| match failover {
         Failover::After(time) => Some(Some(time)),
         Failover::Missing => Some(None::<Duration>),
-        Failover::False(paused) => paused.filter(|_| with_pauses).map(Some),
+        Failover::False(paused) if with_pauses => paused.map(Some),
+        Failover::False(_) => None,
     }))
 }
 

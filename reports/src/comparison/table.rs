@@ -77,7 +77,10 @@ impl Comparison<'_> {
         }
         let repeat = format!("Repeat: {}", self.systems[0].report.command);
         // Like the lesson, a result belongs to the expected, unchanged run.
-        let result = self.result().filter(|_| !self.headline().1.is_empty()).unwrap_or_default();
+        let result = match self.result() {
+            Some(result) if !self.headline().1.is_empty() => result,
+            _ => String::new(),
+        };
         format!("{out}\n{result}{}\n{}\n", translate(&self.verdict()), translate(&repeat))
     }
 

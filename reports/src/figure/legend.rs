@@ -111,7 +111,7 @@ fn bars(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
         marks.push(hues(&epochs, lexicon.epoch));
     }
     let has_logs = !is_by_rows(frame.scene) && !epochs.is_empty();
-    if let Some((name, sign)) = frame.scene.second_epoch().filter(|_| has_logs) {
+    if has_logs && let Some((name, sign)) = frame.scene.second_epoch() {
         let both = format!("{}: {}, {sign}: {name}", lexicon.epoch_sign, lexicon.epoch);
         marks.push((LegendMark::Nothing, both));
     }
@@ -148,7 +148,7 @@ fn marks(frame: &Frame<'_>, layout: &Layout) -> Vec<(LegendMark, String)> {
     let [settled, open] = words_of_entries(frame);
     let mut rows = layout.snapshots.iter().flat_map(|shot| &shot.rows);
     let has_commit_line = has_later_logs || rows.any(|row| row.commit_line.is_some());
-    let commit_line = frame.scene.commit_line().filter(|_| has_commit_line);
+    let commit_line = if has_commit_line { frame.scene.commit_line() } else { None };
     let bands = || layout.plot.bands.iter();
     let mut shapes = layout.plots().flat_map(|plot| &plot.shapes);
     let plain = [

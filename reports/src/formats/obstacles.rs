@@ -81,9 +81,12 @@ pub(super) fn all(report: &Report) -> Vec<Obstacle<'_>> {
     let explained = outages::of(report);
     let mut obstacles = of_recovery(report, &explained);
     let first_fault = faults::all(&report.trace).first().map(|fault| fault.at);
-    let Some(first_fault) = first_fault.filter(|_| !super::clients::is_brief(report)) else {
+    let Some(first_fault) = first_fault else {
         return obstacles;
     };
+    if super::clients::is_brief(report) {
+        return obstacles;
+    }
     let served_from = explained.iter().map(|found| found.outage.time.end).max();
     let mut unnoticed = between(report, served_from.unwrap_or(first_fault), Instant::NEVER);
     unnoticed.retain(|lack| {
@@ -110,7 +113,10 @@ fn of_recovery<'r>(report: &'r Report, explained: &[Explained]) -> Vec<Obstacle<
     let Some(until) = until else {
         let last = trace.events.last().map(|event| event.id);
         let have_ended = last.is_some_and(|last| faults::in_force(trace, last).is_empty());
-        let Some(repair) = faults.last().filter(|_| have_ended) else { return Vec::new() };
+        if !have_ended {
+            return Vec::new();
+        }
+        let Some(repair) = faults.last() else { return Vec::new() };
         let mut obstacles = between(report, repair.at, Instant::NEVER);
         obstacles.retain(|obstacle| obstacle.count >= REPEATS_MIN && !obstacle.is_lack);
         for earlier in between(report, faults[0].at, repair.at) {

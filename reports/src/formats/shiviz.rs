@@ -23,7 +23,7 @@ pub(super) fn shiviz(report: &Report) -> String {
     let mut sent = BTreeMap::<usize, Clock<'_>>::new();
     let mut out = HEAD.to_owned();
     for item in items(&report.trace) {
-        let node = item.event.node.filter(|_| !matches!(item.kind, Kind::Lost(_)));
+        let node = if matches!(item.kind, Kind::Lost(_)) { None } else { item.event.node };
         let host = node.map_or(NETWORK, |node| nodes.name(node));
         let clock = clocks.entry(host).or_default();
         *clock.entry(host).or_default() += 1;

@@ -59,7 +59,10 @@ impl Holders {
         for event in &trace.events {
             let is_change =
                 matches!(event.what, EventKind::StateChanged(_) | EventKind::Crashed { .. });
-            let Some(node) = event.node.filter(|_| is_change) else { continue };
+            if !is_change {
+                continue;
+            }
+            let Some(node) = event.node else { continue };
             let meanings = trace.meanings(event);
             let waited = waiting.remove(&node).map(|since| event.at - since);
             self.holds.extend(holding.remove(&node).map(|since| (node, since..event.at)));

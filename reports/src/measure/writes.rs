@@ -63,7 +63,10 @@ impl ClientWrites {
                 served_from = time.end;
                 client.push(Period { state: WriteState::Unavailable, time, writes: 0, refusal });
             }
-            let Some(end) = acknowledged(record).filter(|_| is_write(record)) else { continue };
+            if !is_write(record) {
+                continue;
+            }
+            let Some(end) = acknowledged(record) else { continue };
             if end < served_from {
                 // An outage of other keys goes on.
                 continue;

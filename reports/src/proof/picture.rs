@@ -182,10 +182,12 @@ impl<'p> Page<'p> {
         y = sketch.paragraph(&summary, (self.left, y), Style::new(SUMMARY, ink(row.tone())));
         // One slide has no room for all values.
         let is_brief = self.preset == Preset::Slide && !row.is_wrong();
-        for note in row.notes.iter().filter(|_| !is_brief) {
-            let font = if note.tone == Tone::Wrong { SUMMARY } else { NOTE };
-            let lines = wrap(&note.text, font, room, LINES_MAX);
-            y = sketch.paragraph(&lines, (self.left, y), Style::new(font, ink(note.tone)));
+        if !is_brief {
+            for note in &row.notes {
+                let font = if note.tone == Tone::Wrong { SUMMARY } else { NOTE };
+                let lines = wrap(&note.text, font, room, LINES_MAX);
+                y = sketch.paragraph(&lines, (self.left, y), Style::new(font, ink(note.tone)));
+            }
         }
         y - 40
     }

@@ -154,11 +154,16 @@ impl<'t> Selection<'t> {
         // A node that leads is never routine.
         let role = role.filter(|(step, leads)| step.id > start || (*leads && !is_start(step)));
         let acts = self.stuck.is_empty() || self.stuck.contains(&node);
-        let changes = [last, first].into_iter().filter(|_| acts).filter_map(|step| {
-            let mut recent = before(step).take_while(|step| step.id > start);
-            recent.find(|step| has_changed(index, step) && !is_routine_step(index, step))
-        });
-        role.map(|(step, _)| step).into_iter().chain(changes).collect()
+        let mut origins = Vec::from_iter(role.map(|(step, _)| step));
+        if acts {
+            for step in [last, first] {
+                let mut recent = before(step).take_while(|step| step.id > start);
+                let change =
+                    recent.find(|step| has_changed(index, step) && !is_routine_step(index, step));
+                origins.extend(change);
+            }
+        }
+        origins
     }
 
     /// Adds what commands and held messages have done, and the first step of a mutant.

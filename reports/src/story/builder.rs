@@ -266,7 +266,8 @@ impl<'a> Builder<'_, 'a> {
         let first =
             self.scene.states.iter().filter(|s| s.standing.leads && s.from == Instant::ZERO);
         let epochs: BTreeSet<u64> = first.map(|state| state.standing.epoch).into_set();
-        self.scene.first_epochs = epochs.last().copied().filter(|_| has_epochs && epochs.len() > 1);
+        self.scene.first_epochs =
+            if has_epochs && epochs.len() > 1 { epochs.last().copied() } else { None };
         for state in &mut self.scene.states {
             if !has_epochs
                 && state.standing.class == RoleClass::Candidate

@@ -42,7 +42,9 @@ pub(super) fn merge(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
             members().filter(|draft| is_member(draft)).filter_map(|draft| draft.node).collect();
         let is_minor = scene.lesson.is_declared() && first.shared == Some(Shared::Restart);
         let least = if is_minor || is_crowded { 2 } else { NODES_MIN };
-        if let Some(shared) = first.shared.filter(|_| nodes.len() >= least) {
+        if nodes.len() >= least
+            && let Some(shared) = first.shared
+        {
             let names = words::and_list(&words::names(&scene.trace.node_list, &nodes));
             let others = members().filter(|draft| is_member(draft)).skip(1);
             let others: Vec<_> = others.map(|draft| draft.event).collect();

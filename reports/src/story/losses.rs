@@ -17,9 +17,12 @@ pub(super) fn decisions<'a>(trace: &'a Trace, violated: &TraceEvent) -> Vec<&'a 
     let is_loss = |meaning: &Meaning| matches!(meaning, Meaning::LostWrites(_));
     let EventKind::Violated { witness, .. } = &violated.what else { return Vec::new() };
     let complete = shows_at(trace, violated).unwrap_or(violated);
-    let Some(node) = complete.node.filter(|_| trace.meanings(violated).iter().any(is_loss)) else {
+    let Some(node) = complete.node else {
         return Vec::new();
     };
+    if !trace.meanings(violated).iter().any(is_loss) {
+        return Vec::new();
+    }
     let acknowledged = witness.iter().min();
     let earlier = trace.events.iter().rev().skip_while(|event| event.at > complete.at);
     let since_write = earlier.take_while(|event| Some(&event.id) > acknowledged);
@@ -64,7 +67,10 @@ const fn name(event: &TraceEvent) -> Option<&'static str> {
 
 fn decides_about(event: &TraceEvent, node: NodeId) -> bool {
     let EventKind::Fact(fact) = &event.what else { return false };
-    let Some(caption) = fact.caption.as_ref().filter(|_| fact.weight >= WEIGHT_MIN) else {
+    if fact.weight < WEIGHT_MIN {
+        return false;
+    }
+    let Some(caption) = fact.caption.as_ref() else {
         return false;
     };
     event.node == Some(node) || caption.values.iter().any(|(_, value)| *value == Detail::Node(node))

@@ -41,7 +41,10 @@ pub(super) fn catch_ups<'a>(scene: &Scene<'a>) -> Vec<(&'a TraceEvent, NodeId)> 
     };
     // In a commit protocol, the entries are a node's own records instead of a replicated log.
     let is_commit = scene.states.iter().any(|state| state.standing.class == RoleClass::Decided);
-    restarts(scene).filter(|_| !is_commit).filter_map(delivery).collect()
+    if is_commit {
+        return Vec::new();
+    }
+    restarts(scene).filter_map(delivery).collect()
 }
 
 /// The time at which all nodes that restart in `window` have their entries and a settled role.

@@ -10,7 +10,10 @@ const SETTLING_MAX: Duration = Duration::secs(2);
 /// The role after a restart, if the node leads or has led: `replica of a`. A lesson has its own
 /// words for that.
 pub(crate) fn role_after(scene: &Scene<'_>, restart: &TraceEvent) -> Option<String> {
-    let node = restart.node.filter(|_| matches!(restart.what, EventKind::Started { .. }))?;
+    if !matches!(restart.what, EventKind::Started { .. }) {
+        return None;
+    }
+    let node = restart.node?;
     let own = || scene.states.iter().filter(|state| state.node == node && state.from < state.to);
     let old = own().rfind(|state| state.from < restart.at)?.standing;
     // It may first load its data, and look for its leader.

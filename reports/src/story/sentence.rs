@@ -109,7 +109,7 @@ impl Sentence {
 
     /// The node that is its subject.
     pub(super) fn subject(&self) -> Option<NodeId> {
-        self.nodes().next().filter(|_| self.has_subject)
+        if self.has_subject { self.nodes().next() } else { None }
     }
 
     /// The text without the first name of a node: what another node can have in common with it.
@@ -124,7 +124,10 @@ impl Sentence {
     /// True if the template of an earlier sentence already has the long verb of this one.
     pub(super) fn repeats_verb_of(&self, earlier: &Self) -> bool {
         const SHORT_MAX: usize = 6;
-        let verb = self.template.split(' ').nth(1).filter(|_| self.has_subject);
+        if !self.has_subject {
+            return false;
+        }
+        let verb = self.template.split(' ').nth(1);
         verb.is_some_and(|verb| verb.len() > SHORT_MAX && earlier.template.contains(verb))
     }
 }

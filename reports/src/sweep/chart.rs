@@ -139,12 +139,12 @@ fn finish(svg: &str, sweep: &SweepSummary) -> String {
          <style>text{{font-family:system-ui,sans-serif}}{}</style>\n",
         dark_style()
     );
-    match out.find('>').filter(|_| out.starts_with("<svg")) {
-        Some(end) => {
+    match out.find('>') {
+        Some(end) if out.starts_with("<svg") => {
             let tag = out[..end].replacen("<svg ", "<svg role=\"img\" ", 1);
             format!("{tag}>\n{head}{}", &out[end + 1..])
         }
-        None => out,
+        _ => out,
     }
 }
 

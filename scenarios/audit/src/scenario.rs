@@ -95,7 +95,8 @@ pub(super) fn file(case: &Case<'_>, seed: u64, schedule: Schedule) -> Value {
         })
     });
     // A further client may never reach the new master, so the first one shows what is left there.
-    let checks = writers[case.probes.len()..].iter().filter(|_| has_counters).map(|further| {
+    let checked_writers = if has_counters { &writers[case.probes.len()..] } else { &[] };
+    let checks = checked_writers.iter().map(|further| {
         json!({
             "at": last_write + WRITE_INTERVAL, "client": writers[further.probe].name,
             "operation": {"increment": {"key": further.key}},

@@ -60,8 +60,11 @@ pub(super) fn add_as_figures(systems: &[Compared<'_>], files: &mut Files) {
         let report = system.report;
         report.is_met() && report.preset == Preset::Figure && report.detail == Detail::Lesson
     };
-    let comparison = Comparison::new(systems).filter(|_| systems.iter().all(is_usual));
-    let Some(svg) = comparison.map(|comparison| comparison.svg()) else { return };
+    if !systems.iter().all(is_usual) {
+        return;
+    }
+    let Some(comparison) = Comparison::new(systems) else { return };
+    let svg = comparison.svg();
     for system in systems {
         files.add(Path::new(&system.report.system).join("figure.svg"), svg.clone());
     }

@@ -21,10 +21,10 @@ impl Purpose {
         let family = scenario.family();
         let position = |name: &str| CHAPTERS.iter().position(|chapter| chapter.name == name);
         let chapter = position(family).or_else(|| position(&file.systems.first()?.protocol));
-        match chapter.filter(|_| file.has_figure() || family == COMPARISON) {
-            Some(chapter) => Self::Lesson(chapter),
-            None if file.chaos.is_some() => Self::Chaos,
-            None => Self::Benchmark,
+        match chapter {
+            Some(chapter) if file.has_figure() || family == COMPARISON => Self::Lesson(chapter),
+            _ if file.chaos.is_some() => Self::Chaos,
+            _ => Self::Benchmark,
         }
     }
 

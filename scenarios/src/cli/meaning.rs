@@ -46,8 +46,8 @@ impl Meaning {
 
 /// The definition of a term, its lessons and its misconception.
 pub(super) fn of_term(term: &Term) -> String {
-    let chinese = term.chinese.iter().filter(|_| current().is_some());
-    let names: Vec<&str> = chinese.chain(&term.names).map(String::as_str).collect();
+    let chinese = if current().is_some() { term.chinese.as_slice() } else { &[] };
+    let names: Vec<&str> = chinese.iter().chain(&term.names).map(String::as_str).collect();
     let names = names.join(if current().is_some() { "、" } else { ", " });
     let mut out = head(&names, &[label("term")]);
     out += &line(term.about.current());

@@ -127,7 +127,7 @@ pub(super) fn discount(
 
 /// The value without its key.
 pub(super) fn bare(value: &Node, is_keyed: bool) -> &Node {
-    value.pair().filter(|_| is_keyed).map_or(value, |(_, value)| value)
+    if is_keyed { value.pair().map_or(value, |(_, value)| value) } else { value }
 }
 
 /// A name without quotes.
@@ -143,7 +143,11 @@ fn call(
 ) -> Result<(KeyId, Call), Fault> {
     let event = pair.invocation;
     let is_keyed = keys.are_in_values;
-    let model = workload.model().filter(|_| workload != Workload::Mutex).unwrap_or(Model::Lock);
+    let model = if workload == Workload::Mutex {
+        Model::Lock
+    } else {
+        workload.model().unwrap_or(Model::Lock)
+    };
     if event.f == "transfer" {
         return transfer(history, event);
     }

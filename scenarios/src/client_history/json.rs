@@ -72,7 +72,9 @@ pub(super) fn read(
         starts.push(node.at);
         let call = options.meaning_of(node.get("call").and_then(Node::word).unwrap_or_default());
         evidence.note_operation(call, node.get("value"));
-        if let Some(answer) = node.get("answer").filter(|_| call == "read") {
+        if call == "read"
+            && let Some(answer) = node.get("answer")
+        {
             evidence.note_result(answer.edn.shape());
         }
         Ok(())

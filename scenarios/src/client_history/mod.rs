@@ -257,8 +257,11 @@ pub(crate) fn read_with_origins(
 
 /// Invalid bytes in the line of a fault are its likely cause.
 fn with_encoding(text: &str, fault: Fault, options: &Options) -> Fault {
+    if !options.has_invalid_bytes {
+        return fault;
+    }
     let start = text.get(..fault.at).and_then(|before| before.rfind('\n')).map_or(0, |at| at + 1);
-    let line = text[start..].lines().next().filter(|_| options.has_invalid_bytes);
+    let line = text[start..].lines().next();
     let invalid = line.and_then(|line| line.find(char::REPLACEMENT_CHARACTER));
     invalid.map_or(fault, |offset| Fault::not_text(start + offset))
 }

@@ -51,8 +51,8 @@ impl Origins {
 
     /// All events in their original form.
     pub(crate) fn events(&self) -> impl Iterator<Item = Written> {
-        let events = self.places.events.iter().filter(|_| self.has_events());
-        events.map(|(at, operation)| Written {
+        let events = if self.has_events() { self.places.events.as_slice() } else { &[] };
+        events.iter().map(|(at, operation)| Written {
             operation: operation.map(to_offset),
             ..self.written(to_offset(*at))
         })
@@ -85,8 +85,10 @@ impl Origins {
 
     /// The unknown keys of an operation, with their values.
     pub(crate) fn others(&self, origin: &Origin) -> Vec<(String, String)> {
-        let events = origin.events.iter().filter(|_| self.has_events());
-        events.flat_map(|at| self.written(*at).others).collect()
+        if !self.has_events() {
+            return Vec::new();
+        }
+        origin.events.iter().flat_map(|at| self.written(*at).others).collect()
     }
 
     /// An operation as it is written: `process 0 (line 2): read -> [7]`.

@@ -223,7 +223,9 @@ fn compare_with_times(pairs: &mut [Pair<'_>], recorded: &mut Recorded, remarks: 
         Some([begin, end])
     };
     let all: Option<Vec<[u64; 2]>> = pairs.iter().map(times).collect();
-    if let Some(all) = all.filter(|_| reversed > 0) {
+    if reversed > 0
+        && let Some(all) = all
+    {
         for (pair, [begin, end]) in pairs.iter_mut().zip(all) {
             (pair.invoked, pair.ended) = (begin, end);
         }

@@ -119,7 +119,7 @@ pub(super) fn events<'t>(
         edn::each_event(text, is_json, &mut |node| table.add(source::event(node)?))?;
     }
     let Table { mut events, times, without_process, has_processes, .. } = table;
-    if let Some(at) = without_process.filter(|_| has_processes) {
+    if has_processes && let Some(at) = without_process {
         return Err(Fault::new(at, "`:process` is missing"));
     }
     events.shrink_to_fit();
@@ -164,7 +164,7 @@ impl Table<'_, '_> {
         self.without_process = self.without_process.or(process.is_none().then_some(at));
         let is_ignored = self.options.ignored.contains(&head.f);
         let renamed = self.options.renamed.iter().find(|(name, _)| *name == head.f);
-        if let Some((_, meaning)) = renamed.filter(|_| !is_ignored) {
+        if !is_ignored && let Some((_, meaning)) = renamed {
             head.f.clone_from(meaning);
         }
         // The value of an event that is no answer can be the message of an error.

@@ -139,7 +139,7 @@ pub fn charts(scenario: &Scenario, all: &[Series<Sampled>], is_changed: bool) ->
             Some(Points { seed: run.seed, points })
         };
         let row = |Series { system, varied, runs }: &Series<Sampled>| {
-            let theory = chart.theory.get(system).filter(|_| !is_changed);
+            let theory = if is_changed { None } else { chart.theory.get(system) };
             let theory = theory.and_then(|it| format!("{it:.2}").replace('.', "").parse().ok());
             let file = scenario.file.systems.iter().find(|it| it.name == *system);
             let system = file.and_then(|it| it.title.as_ref()).unwrap_or(system).clone();

@@ -144,7 +144,10 @@ fn acknowledged(recording: &Recording, driver: &Driver, until: Micros) -> Option
 }
 
 fn is_acknowledged_put(event: &EventFile) -> bool {
-    let reply = event.details.split_once(" => ").filter(|_| event.event == "client-reply");
+    if event.event != "client-reply" {
+        return false;
+    }
+    let reply = event.details.split_once(" => ");
     reply.is_some_and(|(question, reply)| question.contains("put") && is_answer(reply))
 }
 

@@ -122,8 +122,11 @@ impl Stage<'_> {
                 started.map(|(name, started)| (Cue::Tick { started, length }, fire(name, timer))),
             );
         }
-        let leader = recording.leader().filter(|_| !self.elects_itself());
-        steps.extend(leader.map(|leader| (Cue::Lead, fire(leader, table.leads_by))));
+        if let Some(leader) = recording.leader()
+            && !self.elects_itself()
+        {
+            steps.push((Cue::Lead, fire(leader, table.leads_by)));
+        }
         for (index, action) in self.driver.actions.iter().enumerate() {
             let own = self.step_actions(&action.what).into_iter();
             steps.extend(own.map(|step| (Cue::DriverAction(index), step)));

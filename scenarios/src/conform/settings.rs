@@ -64,7 +64,7 @@ pub(super) fn role(recording: &Recording, node: &MemberFile) -> Value {
         let own = if value.is_object() { value.get(&node.name)? } else { value };
         Some((option.as_str(), own.to_string()))
     });
-    let id = node.id.as_str().filter(|_| !stops_within_write(recording));
+    let id = if stops_within_write(recording) { None } else { node.id.as_str() };
     read(&(replay.role)(&RecordedNode {
         role: node.role.as_deref().unwrap_or_default(),
         id: id.and_then(|id| u64::from_str_radix(id.get(..16)?, 16).ok()),

@@ -87,7 +87,8 @@ pub(crate) fn drive(
     if session.tally.unserved_checks > 0 {
         outcome.measurements.counts.insert(UNSERVED_CHECKS, session.tally.unserved_checks);
     }
-    if let Some(lag) = session.pace.lag.filter(|_| !session.tally.doubts.is_empty()) {
+    let has_doubts = !session.tally.doubts.is_empty();
+    if has_doubts && let Some(lag) = session.pace.lag {
         outcome.measurements.counts.insert(LAG_MS, lag.as_millis().try_into().unwrap_or(u64::MAX));
     }
     let logs = std::mem::take(&mut session.logs).into_iter();
@@ -142,7 +143,8 @@ fn reexamine(session: &mut Session) {
 /// Returns the servers with new output.
 fn poll(session: &mut Session, deadline: Option<time::Instant>) -> Vec<NodeId> {
     // Real timers do not wait for a late run, and their retries would make it later still.
-    let deadline = deadline.filter(|_| session.servers.values().any(|it| it.has_own_timer));
+    let has_real_timers = session.servers.values().any(|it| it.has_own_timer);
+    let deadline = if has_real_timers { deadline } else { None };
     let mut active = Vec::new();
     for (id, server) in &mut session.servers {
         server.process.deadline = deadline;

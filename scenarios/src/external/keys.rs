@@ -85,7 +85,10 @@ fn number(key: &str) -> Option<i64> {
 
 /// The writes after which a key is replaced.
 fn limit(key: i64, config: &Config) -> Option<i64> {
-    let own = config.max_writes_to_first_key.filter(|_| key == 1);
-    let limit = own.or(config.max_writes_per_key).filter(|_| (0..STRIDE).contains(&key))?;
+    if !(0..STRIDE).contains(&key) {
+        return None;
+    }
+    let own = if key == 1 { config.max_writes_to_first_key } else { None };
+    let limit = own.or(config.max_writes_per_key)?;
     Some(limit.get().into())
 }

@@ -90,7 +90,7 @@ impl Store {
         // Half of the requests to `lww-kv` see the latest state.
         let may_be_stale = is_sequential || cx.choose(2) == 1;
         let age = cx.choose(u64::try_from(latest - oldest).unwrap_or(0) + 1);
-        *observed = latest - usize::try_from(age).ok().filter(|_| may_be_stale).unwrap_or(0);
+        *observed = if may_be_stale { latest - usize::try_from(age).unwrap_or(0) } else { latest };
         let versions = self.versions.entry(request.exact("key").unwrap_or_default()).or_default();
         let value_in = |state: usize| {
             versions.iter().rfind(|(since, _)| *since <= state).map(|(_, value)| value)

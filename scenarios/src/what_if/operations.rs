@@ -40,7 +40,7 @@ fn candidates(invoked: &[Operation]) -> Vec<Operation> {
         Operation::Read { key } | Operation::Write { key, .. } => Some(*key),
         _ => None,
     });
-    let register = register.or_else(|| "x".parse().ok().filter(|_| invoked.is_empty()));
+    let register = register.or_else(|| if invoked.is_empty() { "x".parse().ok() } else { None });
     let mut all = invoked.to_vec();
     if let Some(key) = register {
         all.extend([Operation::Write { key, value: fresh }, Operation::Read { key }]);

@@ -30,9 +30,9 @@ fn partitura(folder: &Path, words: &str) -> (i32, String, String) {
 /// The answer to `check-history WORDS` in the directory of the test histories, without times.
 fn answer(words: &str) -> String {
     let (code, out, notes) = partitura(&histories(), &format!("check-history {words}"));
-    let timeless = |line: &str| match line.rsplit_once(", ").filter(|_| line.ends_with(" µs")) {
-        Some((head, _)) => format!("{head}, N µs\n"),
-        None => format!("{line}\n"),
+    let timeless = |line: &str| match line.rsplit_once(", ") {
+        Some((head, _)) if line.ends_with(" µs") => format!("{head}, N µs\n"),
+        _ => format!("{line}\n"),
     };
     let out: String = out.lines().map(timeless).collect();
     format!("exit {code}\n{out}{notes}")

@@ -94,7 +94,9 @@ fn excused(family: &str) -> Names {
     let mut owner = "";
     for line in REASONS.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
         if let Some(list) = line.strip_prefix("    ") {
-            names.extend(list.split(", ").filter(|_| owner == family).map(str::to_owned));
+            if owner == family {
+                names.extend(list.split(", ").map(str::to_owned));
+            }
         } else {
             owner = line.split_once(": ").expect("a line `FAMILY: REASON`").0;
             assert!(FAMILIES.iter().any(|(name, _)| *name == owner), "unknown family `{owner}`");

@@ -101,7 +101,9 @@ fn logs(history: &[KafkaOperation]) -> Logs<'_> {
             KafkaCall::Send { key, message, offset } => {
                 let log = log(&mut logs, key);
                 log.sends.insert(*message, operation);
-                log.acknowledged.extend(offset.filter(|_| ok).map(|at| record((at, *message))));
+                if ok {
+                    log.acknowledged.extend(offset.map(|at| record((at, *message))));
+                }
             }
             KafkaCall::CommitOffsets(offsets) => {
                 for (key, offset) in offsets {

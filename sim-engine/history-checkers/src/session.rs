@@ -123,7 +123,7 @@ impl<'h> KeyHistory<'h> {
         for at in &key.operations {
             let operation = key.operation(*at);
             let has_effect = matches!(operation.answer, Answer::Ok(_) | Answer::Unknown);
-            if let Some(value) = written(operation.call).filter(|_| has_effect) {
+            if has_effect && let Some(value) = written(operation.call) {
                 key.writers.entry(model.normalized(history.value_of(value))).or_default().push(*at);
             }
         }

@@ -177,7 +177,8 @@ impl<N: Node> InvariantChecks<N> {
             if let Meaning::ShowsAt(event) = meaning { Some(event) } else { None }
         });
         let is_of_history = meanings.contains(&Meaning::InconsistentHistory);
-        let Some(last) = declared.or(violation.witness.last().filter(|_| is_of_history)) else {
+        let witnessed = if is_of_history { violation.witness.last() } else { None };
+        let Some(last) = declared.or(witnessed) else {
             return;
         };
         let time = |record: &OperationRecord| match &record.ended {

@@ -67,16 +67,18 @@ impl Network {
     pub(crate) fn send_segment(&mut self, now: Instant, outgoing: &Outgoing) -> Passage {
         let Outgoing { from, to, kind, bytes, attempt } = *outgoing;
         let link = self.link(from, to);
-        let rooms = self.rooms.as_ref().filter(|_| link.delay == self.base.delay);
         let rng = self.segment_rng.stream(&self.impairments.rng_set, from, attempt);
-        let path = rooms.and_then(|rooms| rooms.travel(from, to, rng));
+        let path = match &self.rooms {
+            Some(rooms) if link.delay == self.base.delay => rooms.travel(from, to, rng),
+            _ => None,
+        };
         let delay = path.unwrap_or_else(|| link.delay.draw(rng));
         let lost = link.loss > 0 && rng.chance(link.loss);
         let arrives = |after| Passage::Arrives { after, is_corrupted: false };
         if self.is_unimpaired {
             return arrives(delay);
         }
-        let kind = kind.filter(|_| attempt != Attempt::Released);
+        let kind = if attempt == Attempt::Released { None } else { kind };
         let action = kind.and_then(|kind| self.filtered(from, to, kind));
         self.affected.directed += u64::from(action.is_some());
         match action {

@@ -135,7 +135,10 @@ impl Spelling {
     /// is declared, or the option has a form of its own.
     #[doc(hidden)]
     pub fn missed_range(&self, value: &Value) -> Option<String> {
-        let check = self.range.filter(|_| !matches!(self.unit, Unit::Custom(_)))?;
+        if matches!(self.unit, Unit::Custom(_)) {
+            return None;
+        }
+        let check = self.range?;
         let converted = self.unit.convert(&text_of(value)).ok()?;
         check(self, &text_of(&converted)).err()
     }

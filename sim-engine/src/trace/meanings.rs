@@ -7,7 +7,7 @@ impl TraceEvent {
     /// A snapshot shares its id with its cause, and with the snapshots of other nodes.
     pub(super) fn subject(&self) -> Subject {
         let is_snapshot = matches!(self.what, EventKind::Viewed(_));
-        Subject { event: self.id, snapshot_of: self.node.filter(|_| is_snapshot) }
+        Subject { event: self.id, snapshot_of: if is_snapshot { self.node } else { None } }
     }
 }
 

@@ -303,7 +303,8 @@ fn different_states<N: Replicated>(
     });
     let side = |position: usize, which: &str| {
         let (node, event) = servers[position];
-        let Some((key, value)) = writes[position].filter(|_| writes[0] != writes[1]) else {
+        let write = if writes[0] == writes[1] { None } else { writes[position] };
+        let Some((key, value)) = write else {
             return Evidence::new(node, event, format!("has {which} state at index {index}"));
         };
         let text = format!("applies {key}={value} at index {index}");

@@ -271,9 +271,12 @@ impl Coordinator {
 
     fn on_vote(&mut self, cx: &mut Cx<'_>, from: NodeId, (txn, vote): (Txn, Vote), out: &mut Out) {
         let Some(active) = self.active.get_mut(txn) else { return };
-        let index = active.plan.participants().position(|id| id == from);
         // A vote after the timeout must not change the decision.
-        let Some(index) = index.filter(|_| active.phase == Phase::Collecting) else { return };
+        if active.phase != Phase::Collecting {
+            return;
+        }
+        let index = active.plan.participants().position(|id| id == from);
+        let Some(index) = index else { return };
         active.votes[index] = Some(vote);
         // A participant that votes no does not commit, so the other votes no longer matter.
         if let Vote::No(_) = vote

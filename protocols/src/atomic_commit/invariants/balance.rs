@@ -94,7 +94,10 @@ impl Invariant<CommitNode> for TotalBalance {
             transaction.missing = missing;
             let change = amount.wrapping_sub(before.unwrap_or(0));
             transaction.sum = transaction.sum.wrapping_add(change);
-            let Some(plan) = transaction.plan.as_deref().filter(|_| missing == 0) else { continue };
+            if missing != 0 {
+                continue;
+            }
+            let Some(plan) = transaction.plan.as_deref() else { continue };
             let Some(expected) = added(plan, |_, _| true) else { continue };
             self.exercised += u64::from(plan.is_transfer());
             if transaction.sum != expected {
@@ -143,7 +146,7 @@ impl TotalBalance {
                 first = first.or((dropped != 0).then_some(limit));
             }
         }
-        first.filter(|_| rest == 0)
+        if rest == 0 { first } else { None }
     }
 
     /// The total balance as committed transactions make it, and as the participants have it. `None`

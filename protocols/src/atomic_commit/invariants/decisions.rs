@@ -207,7 +207,7 @@ impl Invariant<CommitNode> for NoUnilateralDecision {
             };
             let deciders = slot(table, txn);
             let is_own = matches!(fact, Fact::Done { .. } | Fact::Decided { .. });
-            if let Some(vote) = self.bound.at(look.node, txn).filter(|_| is_own) {
+            if is_own && let Some(vote) = *self.bound.at(look.node, txn) {
                 self.exercised += 1;
                 // A node can crash after its record is on disk and before it emits the fact.
                 let is_written = |id: NodeId| look.durable(id).decision(txn) == Some(decision);

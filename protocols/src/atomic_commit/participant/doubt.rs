@@ -104,8 +104,6 @@ impl Participant {
         let mut inquiry = Inquiry::default();
         inquiry.states.extend(own.map(|own| (me, own)));
         doubt.inquiry = Some(inquiry);
-        // A peer may have the decision, or may not have voted and can still abort.
-        let peers = plan.peers(me).filter(|_| config.cooperative);
         let is_backup =
             |role: &CommitRole| matches!(role, CommitRole::Coordinator(it) if it.backup);
         let backups = cx
@@ -113,8 +111,13 @@ impl Participant {
             .iter()
             .filter(|(_, node_spec)| is_backup(&node_spec.role))
             .map(|(id, _)| id);
-        for node in std::iter::once(plan.coordinator).chain(backups).chain(peers) {
+        let mut ask = |node: NodeId| {
             out.send(node, Message::Inquire { plan: Arc::clone(plan), leads });
+        };
+        std::iter::once(plan.coordinator).chain(backups).for_each(&mut ask);
+        // A peer may have the decision, or may not have voted and can still abort.
+        if config.cooperative {
+            plan.peers(me).for_each(ask);
         }
         if cx.mutant(HASTY_TERMINATION) {
             let tenth = Duration::nanos(config.collect_timeout.as_nanos() / 10);

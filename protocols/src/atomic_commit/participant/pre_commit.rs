@@ -130,7 +130,7 @@ impl Participant {
             doubt.last_message = cx.monotonic();
             // An own round of inquiries must not decide by the state before.
             let is_known = to == self.id || !cx.mutant(OWN_STATE_BEFORE);
-            if let Some(inquiry) = doubt.inquiry.as_mut().filter(|_| is_known) {
+            if is_known && let Some(inquiry) = doubt.inquiry.as_mut() {
                 inquiry.states.insert(self.id, pre_decided_state(side));
             }
         }

@@ -147,7 +147,7 @@ impl Plan {
         }
         // A read-only participant has no part in the decision, so it cannot be the last agent.
         let writer = branches.iter().rfind(|branch| !branch.only_reads());
-        let last_agent = writer.filter(|_| last_agent).map(|branch| branch.participant);
+        let last_agent = if last_agent { writer.map(|branch| branch.participant) } else { None };
         Ok(Self { txn: Txn::of(op), coordinator, client, operation, branches, last_agent })
     }
 

@@ -37,7 +37,9 @@ pub(super) fn next_state(
     let mut state = parent.clone();
     // Zen can elect a node with an empty disk.
     state.shards.resize_with(usize::from(config.number_of_shards), Shard::default);
-    if let Some(shards) = findings.dangling.as_ref().filter(|_| !state.has_index()) {
+    if let Some(shards) = findings.dangling.as_ref()
+        && !state.has_index()
+    {
         state.shards.clone_from(shards);
     }
     for task in tasks {
@@ -52,7 +54,9 @@ pub(super) fn next_state(
         free.sort_unstable_by_key(|node| (load(*node), *node));
         let routing = state.shard_mut(shard);
         if routing.primary().is_none() && routing.primary_failures < config.allocation_max_retries {
-            if let Some(&node) = free.first().filter(|_| routing.is_emptied) {
+            if routing.is_emptied
+                && let Some(&node) = free.first()
+            {
                 assign_primary(routing, AllocationId { node, number });
             } else {
                 let stores = free.iter().filter_map(|node| findings.copy_on(shard, *node));
@@ -153,9 +157,11 @@ fn fail(shard: &mut Shard, report: CopyReport) {
 }
 
 fn start(shard: &mut Shard, report: CopyReport, copies: usize) {
+    if report.term != shard.primary_term {
+        return;
+    }
     let is_reported = |copy: &&mut Assignment| copy.id == report.id;
-    let copy = shard.copies.iter_mut().find(is_reported);
-    let Some(copy) = copy.filter(|_| report.term == shard.primary_term) else { return };
+    let Some(copy) = shard.copies.iter_mut().find(is_reported) else { return };
     copy.is_started = true;
     copy.failures = 0;
     shard.is_emptied = false;
@@ -209,12 +215,12 @@ fn assign_replicas(
         let is_retried = |count: &u16| *count < config.allocation_max_retries;
         let retried = shard.replica_failures.iter().position(is_retried);
         let delayed = shard.delayed.iter().position(|delayed| *delayed == node);
-        let failures = match (delayed.filter(|_| has_data(node)), retried) {
-            (Some(own), _) => {
+        let failures = match (delayed, retried) {
+            (Some(own), _) if has_data(node) => {
                 shard.delayed.remove(own);
                 0
             }
-            (None, Some(position)) => shard.replica_failures.remove(position),
+            (_, Some(position)) => shard.replica_failures.remove(position),
             _ if unassigned > shard.delayed.len() + shard.replica_failures.len() => 0,
             _ if has_data(node) && shard.delayed.pop().is_some() => 0,
             _ => continue,

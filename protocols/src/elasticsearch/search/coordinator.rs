@@ -164,7 +164,10 @@ impl Search {
             shards: shards.into(),
         });
         for (shard, part) in (0..).zip(&mut self.shards) {
-            let Some(&copy) = part.copies.first().filter(|_| !part.hits.is_empty()) else {
+            if part.hits.is_empty() {
+                continue;
+            }
+            let Some(&copy) = part.copies.first() else {
                 continue;
             };
             let keys = winners.iter().map(|hit| hit.key);

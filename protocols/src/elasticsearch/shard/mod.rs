@@ -76,7 +76,7 @@ impl Shards {
 
     /// The copy of a node that has exactly one.
     pub(super) fn only(&self) -> Option<&LocalShard> {
-        self.all().next().filter(|_| self.open.len() == 1)
+        if self.open.len() == 1 { self.all().next() } else { None }
     }
 
     pub(super) fn open_copy(&self, shard: ShardId) -> Option<&ShardCopy> {
@@ -135,7 +135,7 @@ impl Shards {
         if let Some(primary) = routing.started_primary() {
             let store = io.disk.stores.get(&shard).filter(|store| store.history == history);
             // With Zen the whole shard is copied, as it was before version 6.0.
-            let store = store.filter(|_| !io.config().is_zen());
+            let store = if io.config().is_zen() { None } else { store };
             let keep = store.map_or(0, |store| store.global_checkpoint);
             let open = StoreChange::Open { id, history, keep };
             self.requested.insert(shard, Requested { primary, copy, open });
@@ -248,7 +248,9 @@ impl Shards {
     fn execute(&mut self, io: &mut Io<'_, '_>, applied: &Applied, write: EarlyWrite) {
         let EarlyWrite { coordinator, index, .. } = write;
         let writable = writable_primary(io.config(), applied, index.shard);
-        if let Some(mut primary) = self.primary(applied, index.shard).filter(|_| writable.is_ok()) {
+        if let Some(mut primary) = self.primary(applied, index.shard)
+            && writable.is_ok()
+        {
             primary.index(io, coordinator, index);
         } else if applied.state.version < index.version || writable == Err(Block::NoMaster) {
             if self.early_writes.is_empty() {
@@ -303,7 +305,9 @@ impl Shards {
         start: RecoveryStart,
     ) {
         let is_known = applied.state.shard(start.shard).is_assigned(start.id);
-        if let Some(mut primary) = self.primary(applied, start.shard).filter(|_| is_known) {
+        if let Some(mut primary) = self.primary(applied, start.shard)
+            && is_known
+        {
             primary.recover(io, start);
         } else {
             let is_other = |early: &RecoveryStart| {

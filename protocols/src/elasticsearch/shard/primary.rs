@@ -226,8 +226,11 @@ impl Acting<'_> {
     }
 
     pub(super) fn on_receipt(&mut self, io: &mut Io<'_, '_>, receipt: Receipt) {
+        if receipt.term != self.copy.term {
+            return;
+        }
         let replica = self.primary.replicas.iter_mut().find(|replica| replica.id == receipt.id);
-        let Some(replica) = replica.filter(|_| receipt.term == self.copy.term) else { return };
+        let Some(replica) = replica else { return };
         if receipt.purpose != Purpose::Checkpoint {
             replica.unconfirmed = replica.unconfirmed.saturating_sub(1);
         }

@@ -154,9 +154,12 @@ impl Invariant<EurekaNode> for SelfPreservation {
             heartbeats.last_window = std::mem::take(&mut heartbeats.current);
         }
         let Some((event, instance)) = evictions(look).next() else { return Ok(()) };
+        if !look.config().self_preservation {
+            return Ok(());
+        }
         // A crash in this step has taken the leases with it.
         let server = look.memory(look.node).and_then(|node| node.server()?.registry());
-        let Some(server) = server.filter(|_| look.config().self_preservation) else {
+        let Some(server) = server else {
             return Ok(());
         };
         self.exercised += 1;

@@ -59,7 +59,10 @@ impl Follower {
 
     fn fetch(&mut self, turn: &mut Turn<'_, '_>) {
         self.is_blocked = turn.host.flushes.blocks(self.local.partition);
-        let Some(leader) = self.local.state.leader.filter(|_| !self.is_blocked) else { return };
+        if self.is_blocked {
+            return;
+        }
+        let Some(leader) = self.local.state.leader else { return };
         let log = turn.host.log(self.local.partition);
         let fetch = Fetch {
             partition: self.local.partition,

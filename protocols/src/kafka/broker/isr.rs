@@ -204,7 +204,10 @@ impl Leader {
     pub(super) fn on_controller(&mut self, turn: &mut Turn<'_, '_>, event: Event) {
         let heard = self.controller.step(turn.cx, event, turn.out);
         // New metadata can settle a proposal before the response arrives.
-        match heard.filter(|_| self.pending.is_some()) {
+        if self.pending.is_none() {
+            return;
+        }
+        match heard {
             Some(Heard::Response(Api::AlterPartitionResponse(state))) => self.adopt(turn, *state),
             Some(Heard::Response(Api::Error(Error::NotController(_))) | Heard::Failure { .. }) => {
                 if turn.cx.mutant(KEEP_PROPOSAL) {

@@ -226,14 +226,16 @@ impl Broker {
         await_isr_expiration(cx, out);
         out.set_timer(Timer::Kafka(Alarm::WriteBack), cx.config().write_back_interval);
         out.set_timer(Timer::Kafka(Alarm::Checkpoint), cx.config().checkpoint_interval);
-        for replica in self.replicas.iter().filter(|_| cx.incarnation() > 0) {
-            let partition = replica.partition();
-            let end = self.log(partition).last_index();
-            out.emit_now(Fact::LogLoaded {
-                partition,
-                end,
-                high_watermark: replica.high_watermark(),
-            });
+        if cx.incarnation() > 0 {
+            for replica in &self.replicas {
+                let partition = replica.partition();
+                let end = self.log(partition).last_index();
+                out.emit_now(Fact::LogLoaded {
+                    partition,
+                    end,
+                    high_watermark: replica.high_watermark(),
+                });
+            }
         }
     }
 
@@ -264,7 +266,8 @@ impl Broker {
         let mut turn = Turn { cx, host: &mut self.host, out };
         for replica in &mut self.replicas {
             replica.adopt(&mut turn, image.partition(replica.partition()));
-            if let Some(leader) = replica.leader_mut().filter(|_| has_new_controller)
+            if has_new_controller
+                && let Some(leader) = replica.leader_mut()
                 && leader.controller.is_idle()
             {
                 leader.send_proposal(&mut turn);

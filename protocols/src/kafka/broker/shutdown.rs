@@ -157,7 +157,11 @@ impl Handover {
     }
 
     pub(super) fn step(&mut self, cx: &mut Cx<'_>, host: &mut Host, event: Event, out: &mut Out) {
-        match self.channel.step(cx, event, out).filter(|_| host.phase == Phase::Leaving) {
+        let heard = self.channel.step(cx, event, out);
+        if host.phase != Phase::Leaving {
+            return;
+        }
+        match heard {
             Some(Heard::Response(Api::ControlledShutdownResponse { still_leads: false })) => {
                 host.phase = Phase::Released;
             }

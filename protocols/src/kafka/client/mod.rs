@@ -51,7 +51,7 @@ impl Connector {
     /// Sends what is due, metadata first, and sets the timer for what is not.
     fn poll(&mut self, cx: &mut Cx<'_>, pending: Option<&Pending>, out: &mut Out) {
         let now = cx.monotonic();
-        let unsent = pending.filter(|_| self.delivery.sent_to.is_none());
+        let unsent = if self.delivery.sent_to.is_none() { pending } else { None };
         let leader = self.leaders.of(self.delivery.partition);
         if unsent.is_some() && leader.is_none() {
             self.leaders.want();
@@ -237,7 +237,8 @@ impl Router<Server> for Connector {
             }
             _ => return Next::Wait,
         };
-        self.poll(cx, pending.filter(|_| matches!(next, Next::Wait)), out);
+        let pending = if matches!(next, Next::Wait) { pending } else { None };
+        self.poll(cx, pending, out);
         next
     }
 }

@@ -39,12 +39,14 @@ fn announce(cx: &Cx<'_>, topic: &Topic, before: &Metadata, record: &MetadataReco
         Mode::Zookeeper => return,
     };
     out.emit_now(fact);
-    for partition in topic.partitions().filter(|_| !is_new && !registration.is_fenced) {
-        let state = before.partition(partition);
-        // An election follows if the broker may lead.
-        if state.claim_of(broker) == Claim::None && !cx.config().unclean_leader_election {
-            let is_running = |id| id == broker || before.is_active(id);
-            explain_if_offline(topic, partition, state, is_running, out);
+    if !is_new && !registration.is_fenced {
+        for partition in topic.partitions() {
+            let state = before.partition(partition);
+            // An election follows if the broker may lead.
+            if state.claim_of(broker) == Claim::None && !cx.config().unclean_leader_election {
+                let is_running = |id| id == broker || before.is_active(id);
+                explain_if_offline(topic, partition, state, is_running, out);
+            }
         }
     }
 }

@@ -173,9 +173,10 @@ impl Invariant<KafkaNode> for WritesSurvive {
         let only_leader = if accounts.len() == 1 { accounts[0].leader } else { None };
         let holder = only_leader.map_or("the topic", |leader| end.node_list().name(leader));
         let crashes = self.crashes.iter().filter(|(id, _)| end.node_list().is_powered_off(**id));
-        let power_failures = crashes.map(|(_, crash)| *crash).filter(|_| !vanished.is_empty());
+        let power_failure =
+            if vanished.is_empty() { None } else { crashes.map(|(_, crash)| *crash).max() };
         let changes = accounts.iter().filter_map(|account| account.settled);
-        self.lost.date(changes.chain(power_failures).max());
+        self.lost.date(changes.chain(power_failure).max());
         self.lost.judge(end.history, holder, remaining, limit)
     }
 

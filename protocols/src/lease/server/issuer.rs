@@ -120,8 +120,10 @@ impl Issuer {
             }
         }
         // A repeated request also repeats the recalls.
-        for (cache, lease) in self.holders(key).filter(|_| cx.config().recalls) {
-            out.send(cache, Message::Recall { key, lease });
+        if cx.config().recalls {
+            for (cache, lease) in self.holders(key) {
+                out.send(cache, Message::Recall { key, lease });
+            }
         }
     }
 

@@ -20,7 +20,7 @@ pub(in crate::locks) fn step(disk: &mut Disk, cx: &Cx<'_>, event: &Event<LockNod
             if let Some(LastWrite { client: of, token: highest, .. }) = newer {
                 out.emit(Fact::WriteRefused { client, token, highest, of });
             } else {
-                let kept = token.filter(|_| !cx.mutant(TOKEN_NOT_TRACKED));
+                let kept = if cx.mutant(TOKEN_NOT_TRACKED) { None } else { token };
                 out.persist(disk, Delta::Write(LastWrite { client, job, token: kept }));
                 out.emit(Fact::WriteAccepted { client, job, token });
             }

@@ -79,7 +79,9 @@ impl Converter<'_, '_> {
         for (statement, record) in &transaction.accesses {
             match (*statement, success(record)) {
                 (Statement::Write(key, value), _) => {
-                    if let Some(position) = transaction.position.filter(|_| accessed.insert(key)) {
+                    if let Some(position) = transaction.position
+                        && accessed.insert(key)
+                    {
                         operations
                             .push(MicroOp::Read(self.number(key), self.in_snapshot(key, position)));
                     }

@@ -109,7 +109,10 @@ impl Rule for CommitsAreDurable {
         let mut acknowledged = 0;
         for transaction in &run.transactions {
             let writes = transaction.writes();
-            let Some(reply) = transaction.acknowledged().filter(|_| !writes.is_empty()) else {
+            if writes.is_empty() {
+                continue;
+            }
+            let Some(reply) = transaction.acknowledged() else {
                 continue;
             };
             acknowledged += 1;

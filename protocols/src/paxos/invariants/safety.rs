@@ -203,7 +203,10 @@ impl ActionInvariant for SafeProposal {
         // Each of these is the highest vote of some majority.
         let highest = &votes[majority(look.node_list()) - 1..];
         let is_adopted = highest.iter().flatten().any(|it| it.proposal.value == new.value);
-        let Some(old) = highest[0].filter(|_| !is_adopted) else { return Ok(true) };
+        if is_adopted {
+            return Ok(true);
+        }
+        let Some(old) = highest[0] else { return Ok(true) };
         let why = format!("{} proposed {new} instead of adopting {}", name(look), old.proposal);
         Err(Violation::new(why, [old.chosen.unwrap_or(old.proposed), event]))
     }

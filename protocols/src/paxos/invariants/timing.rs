@@ -54,8 +54,9 @@ impl<'a> Timing<'a> {
         let ballot = self.round().times(2);
         // Without any backoff, a livelock is a violation.
         let backs_off = config.backoff > Duration::ZERO;
-        too_slow("a ballot", ballot, config.timeout)
-            .or_else(|| too_slow("a rival's ballot", ballot, config.backoff).filter(|_| backs_off))
+        too_slow("a ballot", ballot, config.timeout).or_else(|| {
+            if backs_off { too_slow("a rival's ballot", ballot, config.backoff) } else { None }
+        })
     }
 
     /// The time until a single decree is learned. A proposer and then a learner can wait for a

@@ -53,8 +53,9 @@ impl Phase {
 impl Server {
     pub(super) fn on_propose(&mut self, cx: &Cx<'_>, word: Option<Key>, out: &mut Out) {
         let word = word.or_else(|| format!("v{}", self.next_ballot(cx)).parse().ok());
-        let Some(value) = word.filter(|_| self.role.proposes()).map(Value::Word) else {
-            return out.emit_now(Fact::CommandIgnored);
+        let value = match word {
+            Some(word) if self.role.proposes() => Value::Word(word),
+            _ => return out.emit_now(Fact::CommandIgnored),
         };
         out.emit_now(Fact::ValueSubmitted { value });
         if !self.is_multi {

@@ -39,7 +39,10 @@ pub(super) fn unstable_leader(recovery: &Recovery<'_>) -> Option<String> {
         let config = recovery.config();
         let is_protected =
             config.check_quorum || config.pre_vote && config.profile == Profile::Paper;
-        let name = recovery.node_list().name(outsider(recovery).filter(|_| !is_protected)?);
+        if is_protected {
+            return None;
+        }
+        let name = recovery.node_list().name(outsider(recovery)?);
         Some(format!("{name} is removed and can disrupt elections without CheckQuorum"))
     })
 }
@@ -156,8 +159,8 @@ fn outrun_candidates(recovery: &Recovery<'_>) -> Option<String> {
                 && member.durable.term > candidate.durable.term
         });
         let mut rivals = outsiders(recovery).chain(members);
-        let rival = rivals.find(|rival| !rival.members.is_voter(candidate.id));
-        rival.filter(|_| !can_win(candidate, recovery, is_not_ahead))
+        let rival = rivals.find(|rival| !rival.members.is_voter(candidate.id))?;
+        if can_win(candidate, recovery, is_not_ahead) { None } else { Some(rival) }
     };
     let eligible = recovered(recovery).filter(|candidate| can_win(candidate, recovery, |_| true));
     let rivals: Vec<&Server> = eligible.map(rival_of).collect::<Option<_>>()?;

@@ -189,8 +189,11 @@ impl FollowersCatchUp {
         // A learner is no part of the conditions for an election.
         let is_connected = |other: &Member| recovery.are_connected(member.id, other.id);
         let is_well = recovery.is_well(member.id) && self.members.iter().all(is_connected);
+        if !is_well {
+            return Ok(());
+        }
         let server = recovery.memory(member.id).and_then(RaftNode::server);
-        let Some(server) = server.filter(|_| is_well) else { return Ok(()) };
+        let Some(server) = server else { return Ok(()) };
         let name = recovery.node_list().name(member.id);
         let why = if server.commit < self.target {
             if let Some(why) = Self::slow_transfer(member, recovery) {

@@ -210,9 +210,11 @@ fn options(mut words: &[&str], is_sentinel: bool) -> Result<Overrides, String> {
 /// Seconds with up to three decimals.
 fn sleep(seconds: &str) -> Result<Duration, String> {
     let (whole, fraction) = seconds.split_once('.').unwrap_or((seconds, ""));
-    let millis =
-        format!("{whole}{fraction:0<3}").parse::<u32>().ok().filter(|_| fraction.len() < 4);
     let invalid = || format!("expected seconds such as `0.5`; found `{seconds}`");
+    if fraction.len() >= 4 {
+        return Err(invalid());
+    }
+    let millis = format!("{whole}{fraction:0<3}").parse::<u32>().ok();
     bounded(Duration::millis(millis.ok_or_else(invalid)?.into()))
 }
 

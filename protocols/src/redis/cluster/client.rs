@@ -72,8 +72,8 @@ impl Router<Instance> for ClusterConnections {
         }
         self.seeds.begin();
         let owner = self.map.owner(slot_of(pending.request.key()));
-        let to =
-            owner.filter(|_| owner != self.silent && !self.keeps_contact).or(self.seeds.target());
+        let owner = if owner != self.silent && !self.keeps_contact { owner } else { None };
+        let to = owner.or(self.seeds.target());
         self.attempt = to.map(|to| Attempt { to, is_asking: false, is_sent: false, redirects: 0 });
     }
 

@@ -95,7 +95,10 @@ impl ReplicationPrefix {
     /// snapshot of that step contains.
     fn note_interrupted_step(&mut self, look: &Look<'_, RedisNode>) {
         let progress = slot(&mut self.servers, look.node);
-        let Some(Position { id, offset }) = progress.position.filter(|_| progress.is_master) else {
+        if !progress.is_master {
+            return;
+        }
+        let Some(Position { id, offset }) = progress.position else {
             return;
         };
         if look.moment == Moment::Step {

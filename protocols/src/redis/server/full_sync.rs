@@ -53,7 +53,8 @@ impl Server {
     /// since then.
     fn shared_snapshot(&self) -> Option<Position> {
         let save = self.save.as_ref().filter(|save| save.is_on_disk)?;
-        save.rdb.position.filter(|_| self.replicas.iter().any(Replica::awaits_snapshot))
+        let position = save.rdb.position?;
+        if self.replicas.iter().any(Replica::awaits_snapshot) { Some(position) } else { None }
     }
 
     /// Tells all replicas that wait which snapshot they will get.

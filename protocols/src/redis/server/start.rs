@@ -74,7 +74,7 @@ impl Server {
     /// Draws the IDs and begins to load the snapshot.
     pub(super) fn start(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let settings = settings(cx);
-        let run_id = settings.run_id.filter(|_| cx.incarnation() == 0);
+        let run_id = if cx.incarnation() == 0 { settings.run_id } else { None };
         self.run_id = run_id.unwrap_or_else(|| cx.choose(u64::MAX));
         self.position.id = new_id(cx);
         let configured = settings.replica_of.as_deref().and_then(|name| cx.node_list().find(name));

@@ -116,7 +116,9 @@ impl sim_engine::Durable for Disk {
             Change::Failed(node, false) => _ = self.failed.remove(node),
             Change::AppendOnly(base) => self.append_only = Some(base.clone()),
             Change::Append { entries, position, .. } => {
-                if let Some(file) = self.append_only.as_mut().filter(|_| !entries.is_empty()) {
+                if !entries.is_empty()
+                    && let Some(file) = self.append_only.as_mut()
+                {
                     let keyspace = Arc::make_mut(&mut file.keyspace);
                     for entry in entries {
                         entry.apply(keyspace);

@@ -53,7 +53,10 @@ impl ClientsFollowMaster {
         let (Some((master, tenure)), None) = (holders.next(), holders.next()) else {
             return Ok(());
         };
-        let Some((since, released)) = self.released.get(&to).filter(|_| to != *master) else {
+        if to == *master {
+            return Ok(());
+        }
+        let Some((since, released)) = self.released.get(&to) else {
             return Ok(());
         };
         let has_arrived = tenure.has_arrived.get(&look.node);

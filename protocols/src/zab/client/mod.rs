@@ -209,7 +209,7 @@ impl Connector {
             Message::Connected { session } => return self.on_connected(from, session, out),
             Message::ClientReply { seq, zxid, answer } => {
                 self.seen = self.seen.max(zxid);
-                let pending = pending.filter(|_| self.sent == Some(seq));
+                let pending = if self.sent == Some(seq) { pending } else { None };
                 out.emit_now(Fact::ReplyReceived { from, zxid });
                 match pending {
                     Some(pending) => return self.on_reply(pending, answer),

@@ -42,7 +42,10 @@ impl Followers {
 
     /// The leader of a serving learner, if that has heard from it within the `syncLimit`.
     pub(super) fn leader_of(&self, id: NodeId, recovery: &Recovery<'_, ZabNode>) -> Option<NodeId> {
-        let following = self.0.get(&id).filter(|_| is_serving(id, recovery))?;
+        let following = self.0.get(&id)?;
+        if !is_serving(id, recovery) {
+            return None;
+        }
         let silence = recovery.at.since(following.confirmed);
         (silence <= recovery.config().sync_time()).then_some(following.leader)
     }

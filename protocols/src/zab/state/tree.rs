@@ -125,7 +125,7 @@ impl Tree {
             (Change::CreateSession { timeout }, Some(session)) => self.open(session, timeout),
             (Change::CloseSession, Some(session)) => self.close(session, txn.zxid),
             (Change::Create { path, value, is_ephemeral }, session) => {
-                let owner = session.filter(|_| is_ephemeral);
+                let owner = if is_ephemeral { session } else { None };
                 self.insert(path, Znode { value, version: 0, modified: txn.zxid, owner });
                 self.count_child(path, txn.zxid);
                 self.touch_parent(path, txn.zxid);

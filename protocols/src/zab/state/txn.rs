@@ -87,11 +87,11 @@ impl std::str::FromStr for Path {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let parts = text.rsplit_once('/').filter(|(_, name)| !name.is_empty());
-        let Some((parent, name)) = parts.filter(|_| text.starts_with('/')) else {
+        let parts = if text.starts_with('/') { text.rsplit_once('/') } else { None };
+        let Some((parent, name)) = parts.filter(|(_, name)| !name.is_empty()) else {
             return Err(format!("expected a path such as `/a/b`; found `{text}`"));
         };
-        let number = |name: &str| name.parse().ok().filter(|_| name.len() == 10);
+        let number = |name: &str| if name.len() == 10 { name.parse().ok() } else { None };
         if parent.split('/').any(|name| number(name).is_some()) {
             return Err(format!("a sequential node cannot have children here; found `{text}`"));
         }

@@ -127,7 +127,7 @@ impl<'s, 'a> Ranking<'s, 'a> {
         if base.streams.is_empty() {
             let is_brief = detail == Detail::Lesson && episode::is_needed(scene);
             base.ops = pick_ops(scene, story, window, if is_brief { OPS_MAX / 2 } else { OPS_MAX });
-            let last = story.steps.last().filter(|_| is_brief);
+            let last = if is_brief { story.steps.last() } else { None };
             base.ops.retain(|i| last.is_none_or(|step| scene.ops[*i].from <= step.at));
         }
         let decisive = decisive::messages(scene);

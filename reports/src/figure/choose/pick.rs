@@ -192,8 +192,11 @@ pub(super) fn score(scene: &Scene<'_>, story: &Story, chosen: &Chosen, rounds: &
 
 /// True if the next step is one of a receiver and is about these messages.
 pub(super) fn is_mentioned(scene: &Scene<'_>, story: &Story, round: &Round) -> bool {
+    if round.is_routine {
+        return false;
+    }
     let next = story.steps.iter().find(|step| step.at > round.at);
-    let Some(step) = next.filter(|_| !round.is_routine) else { return false };
+    let Some(step) = next else { return false };
     let messages = round.messages.iter().map(|i| &scene.messages[*i]);
     let mut received = messages.filter(|message| step.node.is_none_or(|node| node == message.to));
     received.any(|message| step.is_about(scene, message))
@@ -214,7 +217,8 @@ fn show_a_loss(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
     let mut best: BTreeMap<Instant, (i32, usize)> = BTreeMap::new();
     for (i, round) in rounds.iter().enumerate() {
         let ends = [round.sender, scene.messages[round.messages[0]].to];
-        let fault = lost_in(scene, round).filter(|_| !ends.iter().any(|id| scene.is_client(*id)));
+        let with_client = ends.iter().any(|id| scene.is_client(*id));
+        let fault = if with_client { None } else { lost_in(scene, round) };
         if let Some(fault) = dropped_by(scene, round).or(fault) {
             let (score, _) = best.entry(fault).or_insert((round.score, i));
             if round.score > *score {
@@ -252,7 +256,9 @@ impl Weights {
             }
             let root = self.root.get(&message.id);
             let is_rooted = root.is_some();
-            if let Some(op) = root.filter(|_| !message.routine) {
+            if !message.routine
+                && let Some(op) = root
+            {
                 // Messages of failed operations are more relevant.
                 score += if ending_score(&scene.ops[*op]) > 0 { 48 } else { 30 };
             }

@@ -71,7 +71,7 @@ fn declaration<'a>(scene: &Scene<'a>, event: &TraceEvent) -> Option<(NodeId, &'a
     }
     let meanings = scene.trace.meanings(event);
     let has_space = meanings.iter().any(|meaning| matches!(meaning, Meaning::KeySpace { .. }));
-    Some((event.node?, meanings)).filter(|_| has_space)
+    if has_space { Some((event.node?, meanings)) } else { None }
 }
 
 impl<'a> Placement<'a> {

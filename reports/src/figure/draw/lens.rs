@@ -7,7 +7,10 @@ impl Pen<'_> {
     /// Draws the frame around the enlarged part, and the funnel from there to the lens.
     pub(super) fn funnel(&mut self) {
         let is_overview = self.plot.axis.y == self.layout.plot.axis.y;
-        let Some(lens) = self.layout.lens.as_ref().filter(|_| is_overview) else { return };
+        if !is_overview {
+            return;
+        }
+        let Some(lens) = self.layout.lens.as_ref() else { return };
         let frame = lens.frame;
         let axis = &lens.plot.axis;
         let y = axis.y - 240;

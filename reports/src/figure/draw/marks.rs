@@ -99,9 +99,10 @@ impl Pen<'_> {
             self.group(&violation.id, "violation", &violation.title);
             let x = violation.x;
             let y = violation.culprit;
-            let parts = around_words(self.plot, x, (violation.top, violation.bottom));
-            for (from, to) in parts.into_iter().filter(|_| violation.has_line) {
-                self.line((x, from), (x, to), (Token::Fault, 16), "");
+            if violation.has_line {
+                for (from, to) in around_words(self.plot, x, (violation.top, violation.bottom)) {
+                    self.line((x, from), (x, to), (Token::Fault, 16), "");
+                }
             }
             let points = [(x, y - 160), (x + 150, y + 100), (x - 150, y + 100)];
             let shape = Element::new("path").attr("d", &path(&points, true));

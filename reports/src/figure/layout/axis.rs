@@ -149,7 +149,8 @@ impl Axis {
 
     /// The compressed gaps: their left and right ends and their nanoseconds.
     pub(crate) fn breaks(&self) -> impl Iterator<Item = (Px, Px, u64)> {
-        let gaps = self.knots.windows(2).skip(1).step_by(2).filter(|_| !self.is_of_steps);
+        let knots = if self.is_of_steps { &[] } else { &self.knots[..] };
+        let gaps = knots.windows(2).skip(1).step_by(2);
         gaps.map(|pair| (pair[0].1, pair[1].1, pair[1].0 - pair[0].0))
     }
 

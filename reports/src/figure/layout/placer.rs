@@ -81,7 +81,7 @@ impl Placer {
             {
                 self.put(note.mark, spot);
             }
-        } else if let Some(events) = label.needed_by.as_ref().filter(|_| !is_repeated) {
+        } else if !is_repeated && let Some(events) = label.needed_by.as_ref() {
             self.plot.omitted.push(label.text());
             self.plot.unlabeled.extend(events);
         }

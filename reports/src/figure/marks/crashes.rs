@@ -9,7 +9,10 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let mut marks = Vec::new();
     for (i, down) in frame.scene.downs.iter().enumerate() {
         let is_shown = frame.chosen.shows_span(down.from, down.to);
-        let Some(y) = frame.lanes.y(down.node).filter(|_| is_shown) else { continue };
+        if !is_shown {
+            continue;
+        }
+        let Some(y) = frame.lanes.y(down.node) else { continue };
         let (x1, x2) = frame.across(down.from, down.to);
         let rect = Rect::new(x1, y - DOWN_HALF, (x2 - x1).max(10), 2 * DOWN_HALF);
         let name = frame.name(down.node);

@@ -63,8 +63,10 @@ fn fan_of(frame: &Frame<'_>, message: &Message<'_>) -> Fan {
             && (frame.axis.x(it.sent_at) - x).abs() < 400
     });
     let first = alike.next().map_or(message.sent_at, |it| it.sent_at);
-    let request = request.filter(|_| alike.next().is_none());
-    request.map_or(Fan::SentAt(first), |cause| Fan::Answers(message.to, cause))
+    match request {
+        Some(cause) if alike.next().is_none() => Fan::Answers(message.to, cause),
+        _ => Fan::SentAt(first),
+    }
 }
 
 /// The label of a message. That of a vote that arrives also names its candidate.
@@ -144,9 +146,9 @@ pub(super) fn receivers(frame: &Frame<'_>, lost: &[&Message<'_>], (x, y): (Px, P
 
 /// Says near the head of an arrow that its message is slow, overtaken or a duplicate.
 pub(super) fn remarks(frame: &Frame<'_>, message: &Message<'_>, line: Segment) -> Vec<Label> {
-    let delay = match frame.pace.slow_delay(message).filter(|_| !message.routine) {
-        Some(delay) => Some(words::short_ms(delay)),
-        None => is_overtaken(frame, message).then(|| "overtaken".to_owned()),
+    let delay = match frame.pace.slow_delay(message) {
+        Some(delay) if !message.routine => Some(words::short_ms(delay)),
+        _ => is_overtaken(frame, message).then(|| "overtaken".to_owned()),
     };
     let label = |text: String| {
         let tag = Tag::new(text, Font::LABEL, token(frame, message));
@@ -176,8 +178,11 @@ fn is_overtaken(frame: &Frame<'_>, message: &Message<'_>) -> bool {
 /// The number of routine rounds within the figure that a drawn one stands for.
 pub(super) fn repetitions(frame: &Frame<'_>, fold: &Fold) -> Option<Label> {
     let is_drawn = fold.messages.iter().any(|i| frame.chosen.messages.contains(i));
+    if !is_drawn {
+        return None;
+    }
     let x = frame.axis.x(fold.at);
-    let y = frame.lanes.y(fold.sender).filter(|_| is_drawn)?;
+    let y = frame.lanes.y(fold.sender)?;
     let plural = if fold.word.contains(' ') || fold.word.ends_with('s') { "" } else { "s" };
     let text = match fold.rounds.iter().filter(|at| frame.chosen.shows(**at)).count() {
         0 | 1 => fold.word.clone(),

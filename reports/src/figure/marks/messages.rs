@@ -90,10 +90,10 @@ fn lost_groups<'m, 'a>(frame: &Frame<'_>, group: &[&'m Message<'a>]) -> Vec<Vec<
 
 pub(super) fn token(frame: &Frame<'_>, message: &Message<'_>) -> Token {
     let with_client = frame.scene.is_client(message.from) || frame.scene.is_client(message.to);
-    message
-        .epoch
-        .filter(|_| !with_client)
-        .map_or(Token::Muted, |epoch| Token::of_epoch(frame.scene.hue(epoch)))
+    match message.epoch {
+        Some(epoch) if !with_client => Token::of_epoch(frame.scene.hue(epoch)),
+        _ => Token::Muted,
+    }
 }
 
 /// True if the usual message is vertical at the scale of the axis.

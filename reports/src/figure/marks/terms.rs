@@ -154,7 +154,10 @@ fn margins(terms: &[Term]) -> impl Iterator<Item = Span> {
             (grant.holder == held.holder && !grant.is_held())
                 && (grant.known < held.expires && held.expires < grant.expires)
         });
-        let grant = grants.next().filter(|_| grants.next().is_none())?;
+        let grant = grants.next()?;
+        if grants.next().is_some() {
+            return None;
+        }
         Some(Span { window: Window { from: held.expires, to: grant.expires }, is_overlap: false })
     })
 }
@@ -193,7 +196,7 @@ fn row_marks(frame: &Frame<'_>, row: &Row) -> Vec<Mark> {
     for (index, term) in row.terms.iter().enumerate() {
         // A holder counts from its request, so a renewal begins before it arrives.
         let begin = |term: &Term| if term.is_held() { term.since } else { term.known };
-        let next = row.terms.get(index + 1).filter(|_| term.is_renewed());
+        let next = if term.is_renewed() { row.terms.get(index + 1) } else { None };
         let end = next.map_or(term.dropped.min(term.expires), begin);
         let valid = Window { from: begin(term).max(free), to: end.max(free) };
         free = valid.to.max(if next.is_some() { free } else { term.end() });
@@ -226,7 +229,9 @@ fn row_marks(frame: &Frame<'_>, row: &Row) -> Vec<Mark> {
             marks.push(Mark::Shape(Shape::Pointer(Segment::new((right, y), (right + 150, y)))));
         }
         marks.push(Mark::Bar(own));
-        if let Some(window) = term.overrun().filter(|_| !term.lapses) {
+        if !term.lapses
+            && let Some(window) = term.overrun()
+        {
             let text = if term.is_held() {
                 "expired, but still in use"
             } else {
@@ -254,8 +259,10 @@ fn hue(frame: &Frame<'_>, term: &Term) -> u64 {
 
 /// The labels of a term, the longest one first.
 fn texts(frame: &Frame<'_>, term: &Term) -> Vec<String> {
-    let holder = term.holder.filter(|_| !term.is_held()).map(|holder| frame.name(holder));
-    let name = holder.map_or(term.name.to_owned(), |holder| format!("{} ({holder})", term.name));
+    let name = match term.holder {
+        Some(holder) if !term.is_held() => format!("{} ({})", term.name, frame.name(holder)),
+        _ => term.name.to_owned(),
+    };
     let Some(length) = term.length else { return vec![name] };
     let nominal = words::length(length.as_nanos());
     let real = words::length(term.expires.since(term.since).as_nanos());
@@ -293,8 +300,10 @@ fn label(texts: Vec<String>, bar: &Bar, rank: Rank) -> Label {
         let spots = along((rect.x, rect.right()), y, tag.rect.w);
         label = label.form(tag.on(Home::Bar), spots, 1_000);
     }
-    for text in texts.into_iter().filter(|_| rank != Rank::Remark && bar.style != BarStyle::Hatched)
-    {
+    if rank == Rank::Remark || bar.style == BarStyle::Hatched {
+        return label;
+    }
+    for text in texts {
         let tag = Tag::new(text, Font::LABEL, hue);
         let before = rect.x - 30 - tag.rect.w;
         let width = tag.rect.w;

@@ -17,7 +17,10 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let mut lines = Vec::<TimerLine>::new();
     let mut labels = Vec::new();
     for fired in frame.chosen.timers.iter().map(|i| &frame.scene.fired[*i]) {
-        let Some(lane) = frame.lanes.y(fired.node).filter(|_| frame.shows(fired.at)) else {
+        if !frame.shows(fired.at) {
+            continue;
+        }
+        let Some(lane) = frame.lanes.y(fired.node) else {
             continue;
         };
         let set = before(fired.at, fired.waited);

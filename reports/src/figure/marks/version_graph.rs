@@ -112,7 +112,7 @@ fn centered(tag: Tag, x: Px, y: Px) -> Tag {
 /// Adds the box of a version, in the hue of the lanes that store it alone.
 fn add_box(plot: &mut Plot, scene: &Scene<'_>, &Placed { version, rect }: &Placed<'_>) {
     let alone = scene.contents.iter().find(|content| content.versions == [version]);
-    let hue = alone.filter(|_| version.value.is_some()).map_or(0, |content| content.number);
+    let hue = if version.value.is_some() { alone.map_or(0, |content| content.number) } else { 0 };
     let ink = Token::of_epoch(hue);
     plot.shapes.push(Shape::Frame(rect, Token::tint_of_epoch(hue), ink));
     let value = Tag::new(of_key(&[version]), Font::CELL, ink);

@@ -23,7 +23,7 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     for event in explained.into_iter().chain(frame.scene.events()) {
         let EventKind::Violated { invariant, why, .. } = &event.what else { continue };
         let is_explained = explained.is_some_and(|it| it.id == event.id);
-        let shown = frame.scene.failure.filter(|_| is_explained);
+        let shown = if is_explained { frame.scene.failure } else { None };
         let shown = shown.or_else(|| shows_at(frame.scene.trace, event)).unwrap_or(event);
         let x = frame.axis.x(shown.at);
         let has_line = is_explained || frame.chosen.detail == Detail::Full;

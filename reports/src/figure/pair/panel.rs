@@ -42,7 +42,10 @@ impl<'s> Panel<'s> {
     pub(super) fn x(&self, at: Instant) -> Px {
         let next = self.knots.partition_point(|(knot, _)| *knot < at);
         let (from, left) = self.knots[next.saturating_sub(1)];
-        let Some((to, right)) = self.knots.get(next).filter(|_| next > 0) else { return left };
+        if next == 0 {
+            return left;
+        }
+        let Some((to, right)) = self.knots.get(next) else { return left };
         let part = (at - from).as_nanos() * 1_000 / (*to - from).as_nanos();
         left + clamp_px(i64::from(right - left) * part.cast_signed() / 1_000)
     }

@@ -42,7 +42,8 @@ pub(super) fn of<'s>(
                 .into_iter()
                 .next()
         };
-        let fan = first_of(holders).filter(|_| index == 0).or_else(|| first_of(&[leader.node]));
+        let fan = if index == 0 { first_of(holders) } else { None };
+        let fan = fan.or_else(|| first_of(&[leader.node]));
         Phase { name, from, fans: fan.into_iter().collect() }
     };
     let fits = (2..=PHASES_MAX).contains(&starts.len());

@@ -192,7 +192,9 @@ fn place_run<'s>(
         let across = (start(index), panel.x(end(access.op).0));
         panel.place_op(layout, access.op, across, (ending, &words));
         place_rounds(layout, &panel, access, start(index) + 160, newest);
-        if let Some(before) = before.filter(|_| index > 1) {
+        if index > 1
+            && let Some(before) = before
+        {
             place_order(layout, &panel, [before.op, access.op], start(index));
         }
     }

@@ -211,7 +211,7 @@ pub(super) fn sentence(scene: &Scene<'_>, shot: &Shot) -> String {
     let mut groups: Vec<(&str, Vec<String>)> = Vec::new();
     for (node, rows) in shot.rows.iter().filter(|(node, _)| !scene.is_client(*node)) {
         let is_up = rows.is_some() && !scene.is_down(*node, shot.at);
-        let standing = scene.standing(*node, shot.at).filter(|_| is_up);
+        let standing = if is_up { scene.standing(*node, shot.at) } else { None };
         let role = standing.map_or_else(|| scene.absence(*node, shot.at), |standing| standing.role);
         let leads = standing.is_some_and(|standing| standing.leads);
         let keeps_role = || scene.states.iter().all(|it| it.standing.leads == (it.node == *node));

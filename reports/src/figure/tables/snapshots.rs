@@ -343,8 +343,11 @@ fn commit_marks(scene: &Scene<'_>, upto: Instant) -> (BTreeSet<Entry>, BTreeSet<
             entries.insert(entry(cell));
         }
         *highest = known.map(|cell| cell.index).fold(*highest, u64::max);
-        let compacted = compacted(before, view, holding.commit_index().unwrap_or(0));
-        committed.extend(compacted.filter(|_| leads(scene, *node, *at)).map(entry));
+        let commit = holding.commit_index().unwrap_or(0);
+        let mut compacted = compacted(before, view, commit).peekable();
+        if compacted.peek().is_some() && leads(scene, *node, *at) {
+            committed.extend(compacted.map(entry));
+        }
     }
     (committed, inherited)
 }

@@ -85,7 +85,9 @@ fn agreement(scene: &Scene<'_>, shot: &Shot, gone: &[Entry]) -> String {
     });
     // Only entries in snapshots can be missing here: those in logs would be a difference.
     let shortest = ends.clone().min().filter(|shortest| Some(*shortest) < ends.max());
-    if let Some(index) = shortest.filter(|_| gone.is_empty()) {
+    if gone.is_empty()
+        && let Some(index) = shortest
+    {
         return format!("The {word} agree up to {}.", positions.words(index));
     }
     let is_empty = logs.iter().all(|log| log.is_empty()) && shot.snapshots.is_empty();

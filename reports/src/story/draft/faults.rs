@@ -42,7 +42,10 @@ impl Drafts<'_, '_> {
     }
 
     pub(super) fn add_crash(&mut self, event: &TraceEvent, death: CrashCause, writes_lost: u32) {
-        let Some(node) = event.node.filter(|_| !self.is_described(event)) else { return };
+        let Some(node) = event.node else { return };
+        if self.is_described(event) {
+            return;
+        }
         let name = words::name(&self.scene.trace.node_list, node);
         let trace = self.scene.trace;
         let ended = |state: &&StateSpan| state.node == node && state.to == event.at;
@@ -53,7 +56,7 @@ impl Drafts<'_, '_> {
         let mut servers = trace.node_list.iter().filter(|(_, spec)| !spec.is_client);
         let is_common = servers.all(|(_, spec)| spec.kind == kind);
         // One of several masters is not "the master".
-        let led = led.filter(|_| self.scene.first_epochs.is_none());
+        let led = if self.scene.first_epochs.is_none() { led } else { None };
         let role = led.map(|state| match state.standing.class {
             RoleClass::Observer => kind,
             _ if has_roles || is_common => state.standing.role,

@@ -107,7 +107,7 @@ pub(super) fn explain(scene: &Scene<'_>, mut outages: Vec<Outage>) -> Vec<Explai
 /// has suffered last. Others may be served by another shard, or without a quorum.
 fn first_served<'a>(scene: &Scene<'a>, outage: &Outage) -> Option<&'a TraceEvent> {
     let first = scene.ops.partition_point(|op| op.from < outage.time.start);
-    let own = scene.ops[first..].iter().filter(|op| op.client == outage.client);
+    let mut own = scene.ops[first..].iter().filter(|op| op.client == outage.client);
     let success = |op: &Op<'a>| match op.end {
         Some((at, reply, Ending::Ok(_))) if at >= outage.time.end => Some(reply),
         _ => None,
@@ -117,7 +117,7 @@ fn first_served<'a>(scene: &Scene<'a>, outage: &Outage) -> Option<&'a TraceEvent
     let during = own.clone().take_while(|op| op.from < outage.time.end);
     let wanted = during.filter(has_suffered).last().map(|op| kind_of(op.operation));
     let alike = own.clone().filter(|op| Some(kind_of(op.operation)) == wanted).find_map(success);
-    let reply = alike.or_else(|| own.filter(|_| outage.has_ended).find_map(success))?;
+    let reply = if outage.has_ended { alike.or_else(|| own.find_map(success))? } else { alike? };
     scene.causes.get(&reply).copied()
 }
 

@@ -215,15 +215,21 @@ impl<'d> Layout<'d> {
         let mut hosts = self.other_hosts(|process| !votes(process));
         hosts.push(NEW_HOST);
         let mut all = Vec::new();
-        for host in hosts.iter().filter(|_| !beside.is_empty()) {
-            let changes = beside.iter().map(|replica| Change::new(&replica.address, "host", host));
-            all.push(remedy(
-                format!("Move the replica on {} to {}", addresses(&beside), in_words(host)),
-                changes.collect(),
-                "a full synchronization",
-            ));
+        if !beside.is_empty() {
+            for host in &hosts {
+                let changes =
+                    beside.iter().map(|replica| Change::new(&replica.address, "host", host));
+                all.push(remedy(
+                    format!("Move the replica on {} to {}", addresses(&beside), in_words(host)),
+                    changes.collect(),
+                    "a full synchronization",
+                ));
+            }
         }
-        for host in hosts.iter().filter(|_| !short.is_empty()) {
+        if short.is_empty() {
+            return all;
+        }
+        for host in &hosts {
             let ports = (short[0].address.port..=u16::MAX)
                 .map(|port| Address { host: (*host).to_owned(), port });
             let free = ports.filter(|address| self.system.find(address).is_none());

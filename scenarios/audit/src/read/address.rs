@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use partitura::Problem;
 
-use super::line::{Line, is_among, is_digits, is_name};
+use super::line::{Line, is_digits, is_name};
 use crate::deployment::Address;
 
 /// The host of all processes on loopback.
@@ -60,7 +60,7 @@ pub(super) fn is_wildcard(host: &str) -> bool {
 }
 
 pub(crate) fn is_loopback(host: &str) -> bool {
-    is_among(host, "localhost localhost.localdomain ip6-localhost ip6-loopback")
+    matches!(host, "localhost" | "localhost.localdomain" | "ip6-localhost" | "ip6-loopback")
         || host.ends_with(".localhost")
         || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }

@@ -8,7 +8,6 @@ use std::path::{Path, PathBuf};
 use partitura::Problem;
 use partitura::document::{STDIN, note_read, read_lossy};
 
-use super::line::is_among;
 use super::skipped::Reason;
 use super::{paths, version};
 
@@ -16,8 +15,9 @@ const FILE_BYTES_MAX: usize = 8 << 20;
 const TOTAL_BYTES_MAX: usize = 200 << 20;
 const HEAD_BYTES: u64 = 64 << 10;
 const ENTRIES_MAX: usize = 50_000;
-const CONFIGURATIONS: &str = "conf cfg yml yaml service";
-const DOCUMENTS: &str = "md markdown html htm rst adoc tex ipynb csv tsv";
+const CONFIGURATIONS: &[&str] = &["conf", "cfg", "yml", "yaml", "service"];
+const DOCUMENTS: &[&str] =
+    &["md", "markdown", "html", "htm", "rst", "adoc", "tex", "ipynb", "csv", "tsv"];
 /// What a code for the terminal begins with.
 const ESCAPE: &str = "\u{1b}[";
 
@@ -39,7 +39,7 @@ impl Input {
     pub(super) fn is_unread_configuration(&self) -> bool {
         let is_unreadable =
             matches!(self.skipped, Some(Reason::Binary | Reason::Unreadable | Reason::Oversized));
-        is_unreadable && is_among(paths::ending(&self.path), CONFIGURATIONS)
+        is_unreadable && CONFIGURATIONS.contains(&paths::ending(&self.path))
     }
 }
 
@@ -97,7 +97,7 @@ fn unreadable(path: &Path, error: &std::io::Error) -> Problem {
 
 fn load(input: &mut Input) -> Result<(), Problem> {
     let path = input.path.as_str();
-    if is_among(paths::ending(path), DOCUMENTS) {
+    if DOCUMENTS.contains(&paths::ending(path)) {
         // Documents quote configurations. `audit folder/*` names them by accident.
         input.is_named = false;
         input.skipped = Some(Reason::Document);
@@ -114,7 +114,7 @@ fn load(input: &mut Input) -> Result<(), Problem> {
     }
     match read_lossy(path, FILE_BYTES_MAX) {
         Ok(lossy) if lossy.text.contains('\0') => {
-            let is_meant = input.is_named || is_among(paths::ending(path), CONFIGURATIONS);
+            let is_meant = input.is_named || CONFIGURATIONS.contains(&paths::ending(path));
             input.skipped = is_meant.then_some(Reason::Binary);
         }
         Ok(lossy) => {

@@ -1,6 +1,6 @@
 //! Recognizes the format of a single line.
 
-use super::line::{Line, is_among, is_digits, is_hex, is_name};
+use super::line::{Line, is_digits, is_hex, is_name};
 use super::options::{canonical, is_relevant};
 use super::paths::file_name;
 use crate::deployment::Kind;
@@ -32,16 +32,31 @@ pub(super) enum Format {
 }
 
 /// Directives of Redis that other programs, or sentences, also begin with.
-const COMMON: &str = "bind port include dir pidfile logfile loglevel save hz daemonize databases";
-const REDIS: &str = "replicaof cluster-enabled cluster-config-file protected-mode dbfilename \
-    requirepass masterauth tls-port tls-replication tls-cluster tcp-backlog maxmemory-policy \
-    replica-announce-ip replica-announce-port cluster-announce-ip cluster-announce-port";
-pub(super) const REDIS_PROGRAMS: &str = "redis-server redis-sentinel valkey-server valkey-sentinel";
-const SENTINEL: &str = "monitor myid announce-ip announce-port known-replica known-sentinel";
-const INFO: &str = "redis_version role connected_replicas sentinel_masters cluster_slots_assigned";
-const ZOOKEEPER: &str = "ticktime initlimit synclimit clientport dynamicconfigfile peertype";
-const ETCD: &str = "initial-cluster initial-advertise-peer-urls advertise-client-urls \
-    listen-peer-urls listen-client-urls discovery-srv election-timeout";
+#[rustfmt::skip]
+const COMMON: &[&str] = &[
+    "bind", "port", "include", "dir", "pidfile", "logfile", "loglevel", "save", "hz", "daemonize",
+    "databases",
+];
+#[rustfmt::skip]
+const REDIS: &[&str] = &[
+    "replicaof", "cluster-enabled", "cluster-config-file", "protected-mode", "dbfilename",
+    "requirepass", "masterauth", "tls-port", "tls-replication", "tls-cluster", "tcp-backlog",
+    "maxmemory-policy", "replica-announce-ip", "replica-announce-port", "cluster-announce-ip",
+    "cluster-announce-port",
+];
+pub(super) const REDIS_PROGRAMS: &[&str] =
+    &["redis-server", "redis-sentinel", "valkey-server", "valkey-sentinel"];
+const SENTINEL: &[&str] =
+    &["monitor", "myid", "announce-ip", "announce-port", "known-replica", "known-sentinel"];
+const INFO: &[&str] =
+    &["redis_version", "role", "connected_replicas", "sentinel_masters", "cluster_slots_assigned"];
+const ZOOKEEPER: &[&str] =
+    &["ticktime", "initlimit", "synclimit", "clientport", "dynamicconfigfile", "peertype"];
+#[rustfmt::skip]
+const ETCD: &[&str] = &[
+    "initial-cluster", "initial-advertise-peer-urls", "advertise-client-urls", "listen-peer-urls",
+    "listen-client-urls", "discovery-srv", "election-timeout",
+];
 
 /// A line that belongs to a format.
 pub(super) struct Clue {
@@ -92,7 +107,7 @@ pub(super) fn cells(line: Line<'_>) -> Vec<&str> {
 fn of_info(line: Line<'_>) -> Option<Clue> {
     let (name, value) = line.text.split_once(':')?;
     let key = canonical(name);
-    let is_known = is_among(&key, INFO) && is_name(value);
+    let is_known = INFO.contains(&key.as_str()) && is_name(value);
     is_known.then_some(Clue { format: Format::Info, key, is_distinctive: true })
 }
 
@@ -100,21 +115,22 @@ fn of_zookeeper(line: Line<'_>) -> Option<Clue> {
     let (key, value) = line.property()?;
     let key = key.to_ascii_lowercase();
     // Without `=`, a property looks like a sentence.
-    let is_prose = value.is_empty() || value.contains(' ') || is_among(&key, "group weight");
+    let is_prose =
+        value.is_empty() || value.contains(' ') || matches!(key.as_str(), "group" | "weight");
     if is_prose && !line.text.contains('=') {
         return None;
     }
     let is_distinctive =
-        is_among(&key, ZOOKEEPER) || key.strip_prefix("server.").is_some_and(is_digits);
+        ZOOKEEPER.contains(&key.as_str()) || key.strip_prefix("server.").is_some_and(is_digits);
     let is_known = is_distinctive
-        || is_among(&key, "clientportaddress secureclientport")
+        || matches!(key.as_str(), "clientportaddress" | "secureclientport")
         || is_relevant(Kind::ZooKeeper, &key);
     is_known.then_some(Clue { format: Format::ZooKeeper, key, is_distinctive })
 }
 
 /// Whether only etcd has a flag of this name.
 pub(super) fn is_etcd_flag(name: &str) -> bool {
-    is_among(name, ETCD)
+    ETCD.contains(&name)
 }
 
 /// Whether a word, which can be quoted, begins like `--name` or `-name`.
@@ -136,13 +152,16 @@ pub(super) fn command(line: Line<'_>) -> Option<&str> {
     for piece in line.text.split_inclusive(char::is_whitespace) {
         let word = piece.trim_end();
         end += piece.len();
-        let is_program = file_name(word) == "etcd" || is_among(file_name(word), REDIS_PROGRAMS);
+        let is_program = file_name(word) == "etcd" || REDIS_PROGRAMS.contains(&file_name(word));
         let mut following = line.text[end..].split_whitespace().take(2);
         if is_program && !word.contains('=') && following.any(|next| next == "\\" || is_flag(next))
         {
             return Some(&line.text[start?..]);
         }
-        if !word.is_empty() && !word.contains('=') && !is_among(word, "sudo exec nohup env") {
+        if !word.is_empty()
+            && !word.contains('=')
+            && !matches!(word, "sudo" | "exec" | "nohup" | "env")
+        {
             start = (!word.contains(char::is_alphabetic)).then_some(end);
         }
     }
@@ -166,7 +185,7 @@ fn of_launch(line: Line<'_>) -> Option<Clue> {
     let is_distinctive =
         is_etcd_flag(&key) || (format == Format::Command && text.contains("-initial-cluster"));
     let is_known = is_distinctive
-        || is_among(&key, "name discovery initial-cluster-state")
+        || matches!(key.as_str(), "name" | "discovery" | "initial-cluster-state")
         || is_relevant(Kind::Etcd, &key);
     is_known.then_some(Clue { format, key, is_distinctive })
 }
@@ -176,18 +195,18 @@ fn of_conf(line: Line<'_>) -> Option<Clue> {
     let key = canonical(words.first()?);
     let argument = canonical(words.get(1).filter(|word| !word.starts_with('='))?);
     let is_distinctive = if key == "sentinel" {
-        is_among(&argument, SENTINEL) || is_relevant(Kind::Sentinel, &argument)
+        SENTINEL.contains(&argument.as_str()) || is_relevant(Kind::Sentinel, &argument)
     } else {
         is_redis_directive(&key)
     };
-    let is_known = is_distinctive || is_among(&key, COMMON);
+    let is_known = is_distinctive || COMMON.contains(&key.as_str());
     is_known.then_some(Clue { format: Format::Conf, key, is_distinctive })
 }
 
 /// Whether a canonical name is a directive that only Redis has.
 pub(super) fn is_redis_directive(name: &str) -> bool {
-    is_among(name, REDIS)
-        || (is_name(name) && !is_among(name, COMMON) && is_relevant(Kind::Cluster, name))
+    REDIS.contains(&name)
+        || (is_name(name) && !COMMON.contains(&name) && is_relevant(Kind::Cluster, name))
 }
 
 /// Whether a line is a prompt of a shell or of `redis-cli`, or a heading of `tail`.
@@ -205,5 +224,5 @@ pub(super) fn is_prompt(line: Line<'_>) -> bool {
     word.ends_with(['$', '#', '>', '❯'])
         || head.ends_with('%')
         || head.contains('@')
-        || is_among(word, "redis-cli valkey-cli etcdctl")
+        || matches!(word, "redis-cli" | "valkey-cli" | "etcdctl")
 }

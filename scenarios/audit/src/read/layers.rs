@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 
 use partitura::Problem;
 
-use super::line::{Line, is_among};
+use super::line::Line;
 use super::notes::Notes;
 use super::options;
 use crate::deployment::{Address, Kind, Process, Role, Settings};
 
 /// Options that exist to set one replica apart from the others.
-const INDIVIDUAL: &str = "replica-priority cluster-replica-no-failover";
-const INDIVIDUAL_DEFAULTS: &str = "100 no";
+const INDIVIDUAL: &[&str] = &["replica-priority", "cluster-replica-no-failover"];
+const INDIVIDUAL_DEFAULTS: &[&str] = &["100", "no"];
 
 /// The individual options that a replica has taken, each with the port of its configuration.
 type Taken = BTreeSet<(&'static str, Option<u16>)>;
@@ -67,7 +67,7 @@ pub(super) fn configure(
         };
         notes.assume("A process without a file has the settings of its peers.");
         for (&name, value) in settings {
-            if !is_among(name, INDIVIDUAL) {
+            if !INDIVIDUAL.contains(&name) {
                 process.settings.entry(name).or_insert_with(|| value.clone());
             }
         }
@@ -82,10 +82,11 @@ fn limit_individual(
     taken: &mut Taken,
     notes: &mut Notes,
 ) {
-    for name in INDIVIDUAL.split(' ') {
+    for &name in INDIVIDUAL {
         let deciding = layers.iter().rfind(|layer| layer.settings.contains_key(name));
         let Some(layer) = deciding.filter(|layer| layer.owner.is_none()) else { continue };
-        if process.settings.get(name).is_none_or(|value| is_among(value, INDIVIDUAL_DEFAULTS)) {
+        let value = process.settings.get(name);
+        if value.is_none_or(|value| INDIVIDUAL_DEFAULTS.contains(&value.as_str())) {
             continue;
         }
         notes.assume(

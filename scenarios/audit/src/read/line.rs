@@ -113,14 +113,9 @@ pub(super) fn is_name(text: &str) -> bool {
         && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_".contains(&byte))
 }
 
-/// Whether a word is in a list that is separated by spaces.
-pub(super) fn is_among(word: &str, list: &str) -> bool {
-    list.split(' ').any(|known| known == word)
-}
-
-/// As [`is_among`], but an entry that ends with `*` stands for all words that begin like it.
-pub(super) fn is_listed(word: &str, list: &str) -> bool {
-    list.split(' ').any(|known| match known.strip_suffix('*') {
+/// Whether a word is in a list. An entry that ends with `*` matches all words that begin like it.
+pub(super) fn is_listed(word: &str, list: &[&str]) -> bool {
+    list.iter().any(|&known| match known.strip_suffix('*') {
         Some(stem) => word.starts_with(stem),
         None => known == word,
     })

@@ -4,12 +4,15 @@ use partitura::Problem;
 use serde_json::{Map, Value};
 use sim_engine::{Spelling, Unit};
 
-use super::line::{Line, is_among, unquoted};
+use super::line::{Line, unquoted};
 use super::notes::Notes;
 use crate::deployment::{Kind, Settings};
 
-const POSITIVE: &str = "quorum down-after-milliseconds failover-timeout repl-timeout \
-    repl-ping-replica-period cluster-node-timeout tickTime initLimit syncLimit";
+#[rustfmt::skip]
+const POSITIVE: &[&str] = &[
+    "quorum", "down-after-milliseconds", "failover-timeout", "repl-timeout",
+    "repl-ping-replica-period", "cluster-node-timeout", "tickTime", "initLimit", "syncLimit",
+];
 
 /// The canonical name and the validated value of a modeled option.
 ///
@@ -35,13 +38,13 @@ pub(crate) fn setting(
     if meaning(spelling, &value).map_err(refusal)?.is_empty() {
         return Ok(None);
     }
-    if option == "appendfsync" && !is_among(&value, "always everysec no") {
+    if option == "appendfsync" && !matches!(value.as_str(), "always" | "everysec" | "no") {
         return Err(refusal("`always`, `everysec` or `no`"));
     }
-    if value == "0" && is_among(option, POSITIVE) {
+    if value == "0" && POSITIVE.contains(&option) {
         return Err(refusal("greater than 0"));
     }
-    let is_on = is_among(&value, "yes true");
+    let is_on = matches!(value.as_str(), "yes" | "true");
     let value = match kind {
         Kind::Etcd if is_switch => is_on.to_string(),
         _ if is_switch => String::from(if is_on { "yes" } else { "no" }),

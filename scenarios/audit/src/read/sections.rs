@@ -6,14 +6,14 @@ use partitura::document::STDIN;
 
 use super::files::Input;
 use super::format::{Clue, Format, clue, command, is_prompt, is_redis_directive};
-use super::line::{Line, is_among, is_digits, is_name, lines, unquoted};
+use super::line::{Line, is_digits, is_name, lines, unquoted};
 use super::options::canonical;
 use super::paths;
 
 /// More lines than any configuration has; the bound limits the memory for other files.
 const LINES_MAX: usize = 1_000_000;
 /// The endings of files that can hold the output of `ps`.
-const PASTES: &str = "txt out ps";
+const PASTES: &[&str] = &["txt", "out", "ps"];
 
 pub(super) struct Section<'a> {
     pub(super) format: Format,
@@ -78,7 +78,7 @@ pub(super) fn split(input: &Input) -> Vec<Section<'_>> {
     let is_build_file = path.ends_with("file"); // Such as Makefile and Dockerfile.
     let is_paste = input.is_named
         || path == STDIN
-        || is_among(paths::ending(path), PASTES)
+        || PASTES.contains(&paths::ending(path))
         || (paths::ending(path).is_empty() && !is_build_file);
     let has_command = |section: &Section<'_>| {
         section.format == Format::Command
@@ -184,7 +184,11 @@ impl<'a> Splitter<'a> {
 /// The key of a line that a section has only once.
 fn unique_key(clue: &Clue) -> Option<&str> {
     match clue.format {
-        Format::Conf if !is_among(&clue.key, "bind port protected-mode daemonize") => None,
+        Format::Conf
+            if !matches!(clue.key.as_str(), "bind" | "port" | "protected-mode" | "daemonize") =>
+        {
+            None
+        }
         Format::Info if clue.key == "sentinel_masters" => Some("role"),
         _ => Some(clue.key.as_str()),
     }

@@ -3,7 +3,6 @@
 use partitura::Problem;
 
 use super::files::Input;
-use super::line::is_among;
 use super::paths::{ending, file_name};
 
 const EXPECTED: &str = "give a sentinel.conf, redis.conf, nodes.conf, zoo.cfg, Compose file, \
@@ -30,9 +29,10 @@ impl Reason {
         let has_key = |key: &str| {
             text.lines().any(|line| line.trim_start_matches(['-', ' ']).starts_with(key))
         };
-        let is_yaml = is_among(ending(name), "yaml yml");
+        let is_yaml = matches!(ending(name), "yaml" | "yml");
         let mut folders = input.path.strip_prefix(&input.root).unwrap_or_default().split('/');
-        let is_in_role = folders.any(|folder| is_among(folder, "tasks group_vars host_vars"));
+        let is_in_role =
+            folders.any(|folder| matches!(folder, "tasks" | "group_vars" | "host_vars"));
         let is_playbook = has_key("hosts:") && (has_key("tasks:") || has_key("roles:"));
         if input.skipped.is_some() {
             input.skipped
@@ -80,7 +80,10 @@ impl Reason {
 }
 
 pub(super) fn is_template(path: &str) -> bool {
-    file_name(path).split('.').skip(1).any(|part| is_among(part, "j2 jinja2 erb tmpl tpl template"))
+    file_name(path)
+        .split('.')
+        .skip(1)
+        .any(|part| matches!(part, "j2" | "jinja2" | "erb" | "tmpl" | "tpl" | "template"))
 }
 
 /// The first of the files with the best reason.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::files::Input;
 use super::format::Format;
-use super::line::{is_among, is_hex, lines};
+use super::line::{is_hex, lines};
 use super::paths::{closeness, file_name};
 use super::sections::Section;
 use super::skipped::Reason;
@@ -24,8 +24,11 @@ const MARKERS: &[(&str, &str)] = &[
     ("\"etcdserver\":\"", "etcd"),
 ];
 
-const VALKEY_DIRECTIVES: &str =
-    "primaryauth primaryuser dual-channel-replication-enabled extended-redis-compatibility";
+#[rustfmt::skip]
+const VALKEY_DIRECTIVES: &[&str] = &[
+    "primaryauth", "primaryuser", "dual-channel-replication-enabled",
+    "extended-redis-compatibility",
+];
 
 /// The versions in the input, each with the path of its file.
 pub(super) struct Versions<'a>(Vec<(&'a str, Version)>);
@@ -93,7 +96,8 @@ pub(super) fn of_line(text: &str) -> Option<Version> {
     }
     let directive = if text.starts_with(char::is_numeric) { text.split('"').nth(1) } else { None };
     let directive = directive.or_else(|| text.split_whitespace().next())?;
-    is_among(directive, VALKEY_DIRECTIVES)
+    VALKEY_DIRECTIVES
+        .contains(&directive)
         .then(|| Version { product: "Valkey", number: Vec::new() })
 }
 

@@ -236,10 +236,12 @@ impl Speller<'_> {
         let has_value = |setting: &&&str| {
             setting.split('.').try_fold(&before, |group, key| group.get(key)).is_some()
         };
-        match settings.iter().find(has_value).filter(|_| self.repeated == Repeated::IsError) {
-            Some(setting) => Err(Complaint::new(path, format!("this sets `{setting}` again"))
-                .hint("keep one of the two spellings".to_owned())),
-            None => Ok(()),
+        match settings.iter().find(has_value) {
+            Some(setting) if self.repeated == Repeated::IsError => {
+                Err(Complaint::new(path, format!("this sets `{setting}` again"))
+                    .hint("keep one of the two spellings".to_owned()))
+            }
+            _ => Ok(()),
         }
     }
 }

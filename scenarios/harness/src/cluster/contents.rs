@@ -35,7 +35,10 @@ pub(super) fn hash(value: &dyn Debug, hasher: &mut dyn Hasher) {
 pub(super) fn write_fields(message: &dyn Debug, f: &mut fmt::Formatter<'_>) -> fmt::Result {
     let text = format!("{message:?}");
     let cut = text.char_indices().map(|(at, _)| at).find(|at| *at >= FIELDS_MAX);
-    let Some(end) = cut.filter(|_| !are_whole()) else { return f.write_str(&text) };
+    let end = match cut {
+        Some(end) if !are_whole() => end,
+        _ => return f.write_str(&text),
+    };
     let mut hasher = DigestHasher::default();
     hasher.write(&text.as_bytes()[end..]);
     write!(f, "{}… #{}", &text[..end], hasher.digest())

@@ -221,7 +221,7 @@ impl Host {
     /// The server, unless it waits for a sync: real code would not have reached this state yet.
     #[inline]
     pub(super) fn settled(&self, disk: &Disk) -> Option<&dyn Any> {
-        self.running().filter(|_| disk.changes >= self.synced)
+        if disk.changes >= self.synced { self.running() } else { None }
     }
 
     /// Returns what an event means to the server, and keeps its ticks going.

@@ -188,7 +188,8 @@ fn complaint(path: Path, sentence: &str) -> Complaint {
         return Complaint { path, what: "this must be an object".to_owned(), hint };
     }
     let unknown = sentence.starts_with("unknown field") || sentence.starts_with("unknown variant");
-    let Some((what, expected)) = sentence.split_once(", expected ").filter(|_| unknown) else {
+    let parts = if unknown { sentence.split_once(", expected ") } else { None };
+    let Some((what, expected)) = parts else {
         return Complaint { path, what: without_type_names(sentence), hint: None };
     };
     let typed = what.split('`').nth(1).unwrap_or_default();

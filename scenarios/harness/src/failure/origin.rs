@@ -187,8 +187,9 @@ impl Failure {
     pub fn followed(self, known: &[Scenario]) -> Followed {
         let unchanged = |failure, sentence| Followed { failure, sets: Vec::new(), sentence };
         // A file with a mutant tests the invariant, not the settings.
-        let Some(origin) = self.origin.clone().filter(|_| self.mutant().is_none()) else {
-            return unchanged(self, None);
+        let origin = match &self.origin {
+            Some(origin) if self.mutant().is_none() => origin.clone(),
+            _ => return unchanged(self, None),
         };
         let is_own = |scenario: &Scenario| scenario.label() == self.scenario;
         let scenario = known.iter().find(|scenario| is_own(scenario)).cloned();

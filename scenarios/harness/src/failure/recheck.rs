@@ -83,7 +83,9 @@ fn finding(failure: &Failure, outcome: &Outcome, again: Option<Failure>, near: S
     if let Some(nearby) = near.again {
         return Finding::Nearby(nearby);
     }
-    if let Some(again) = again.clone().filter(|_| failure.shows_known_limit()) {
+    if let Some(again) = again.clone()
+        && failure.shows_known_limit()
+    {
         return Finding::KnownLimit(again);
     }
     let other = failure.other_violations(outcome).next();
@@ -93,7 +95,10 @@ fn finding(failure: &Failure, outcome: &Outcome, again: Option<Failure>, near: S
         .or(near.other.map(Finding::OtherNearby))
         .or(near.panic.map(Finding::PanicNearby))
         .or(again.map(Finding::KnownLimit))
-        .or(near.limit.filter(|_| failure.may_show_known_limit()).map(Finding::Nearby));
+        .or(match near.limit {
+            Some(limit) if failure.may_show_known_limit() => Some(Finding::Nearby(limit)),
+            _ => None,
+        });
     let own = outcome.invariants.iter().find(|result| result.name == failure.invariant);
     let status = own.map_or(Status::NotExercised, InvariantResult::status);
     problem.unwrap_or(match outcome.stopped {

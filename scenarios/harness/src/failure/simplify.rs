@@ -65,7 +65,10 @@ pub(super) fn pairs(run: &Value) -> Vec<Pair> {
     let steps = run["steps"].as_array().map_or(&[][..], Vec::as_slice);
     let mut all = Vec::new();
     for (begin, step) in steps.iter().enumerate() {
-        let Some(from) = length(&step["at"]).filter(|_| step["lasts"].is_null()) else { continue };
+        if !step["lasts"].is_null() {
+            continue;
+        }
+        let Some(from) = length(&step["at"]) else { continue };
         for (end, other) in steps.iter().enumerate().skip(begin + 1) {
             let is_end = RECOVERY_ACTIONS.iter().any(|word| !other["do"][word].is_null());
             let Some(to) = length(&other["at"]).filter(|to| is_end && *to > from) else { continue };

@@ -69,8 +69,10 @@ impl Kept {
     pub(crate) fn keep(&self, block: &Block) {
         let Seeds { from, to, run } = block.summary.seeds;
         let is_complete = run == to - from && block.summary.timed_out.is_none();
-        let path = self.path(&block.summary, from, to).filter(|_| is_complete);
-        let Some(path) = path else { return };
+        if !is_complete {
+            return;
+        }
+        let Some(path) = self.path(&block.summary, from, to) else { return };
         let _ignored = write_whole(&path, &serde_json::to_string(block).unwrap_or_default());
     }
 

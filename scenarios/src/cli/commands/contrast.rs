@@ -68,7 +68,7 @@ fn change(runs: [(&Scenario, &Prepared); 2], sets: &[String]) -> Change {
         return Change { name: "mutant".to_owned(), values: mutants.map(str::to_owned) };
     }
     only_difference("", runs.map(|(scenario, _)| scenario.value())).unwrap_or_else(|| {
-        let variant = runs[1].0.variant.as_ref().filter(|_| sets.is_empty());
+        let variant = if sets.is_empty() { runs[1].0.variant.as_ref() } else { None };
         let changed = variant.map_or_else(|| sets.join(", "), |variant| variant.name.clone());
         Change { name: String::new(), values: ["unchanged".to_owned(), changed] }
     })

@@ -198,7 +198,8 @@ pub(super) fn text(
             Some(None) | None => output::lesson(report, &Story::of(report), ending),
         }
     };
-    let mut parts: Vec<_> = reports.iter().enumerate().filter(|_| has_reports).map(text).collect();
+    let mut parts: Vec<_> =
+        if has_reports { reports.iter().enumerate().map(text).collect() } else { Vec::new() };
     parts.extend(table);
     parts.join("\n") + &files
 }
@@ -364,9 +365,11 @@ fn program_results(_: &Prepared) -> String {
 
 /// Unmet expectations, if stdout does not contain them in words.
 fn notes(reports: &[Report], arguments: &RunArguments) -> String {
-    let is_printed = is_in_words(arguments);
+    if is_in_words(arguments) {
+        return String::new();
+    }
     let mut notes = String::new();
-    for report in reports.iter().filter(|_| !is_printed) {
+    for report in reports {
         for sentence in &report.unmet {
             let _infallible = writeln!(notes, "{}: {sentence}", report.system);
         }

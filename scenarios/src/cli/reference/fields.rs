@@ -60,8 +60,9 @@ impl Schema {
             // An alternative is an object with one field, and has the description of that field.
             let is_tagged = target.get("const").is_some()
                 || target["properties"].as_object().is_some_and(|fields| fields.len() == 1);
-            if let Some(row) =
-                rows.get_mut(first).filter(|_| is_tagged && reference(choice).is_none())
+            if is_tagged
+                && reference(choice).is_none()
+                && let Some(row) = rows.get_mut(first)
             {
                 row.default.clear();
                 if choice.get("description").is_some()

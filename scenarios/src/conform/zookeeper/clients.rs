@@ -116,10 +116,10 @@ impl Plan<'_> {
             {
                 seen.details = seen.details.replace(" => ", "- => ");
             }
-            match self.values.line(&seen).filter(|_| self.clients.contains(&seen.source.as_str())) {
-                Some(line) => self.lines.push(line),
-                None if seen.details.starts_with("outside resource") => {}
-                None => self.not_played.push(format!("{}: {}", seen.source, seen.details)),
+            match self.values.line(&seen) {
+                Some(line) if self.clients.contains(&seen.source.as_str()) => self.lines.push(line),
+                _ if seen.details.starts_with("outside resource") => {}
+                _ => self.not_played.push(format!("{}: {}", seen.source, seen.details)),
             }
         }
     }
@@ -129,7 +129,9 @@ impl Plan<'_> {
         let client = &line.seen.source;
         let at = self.begin_of(line);
         let via = line.seen.detail("via");
-        if let Some(server) = via.filter(|_| !line.subject.starts_with("connect")) {
+        if !line.subject.starts_with("connect")
+            && let Some(server) = via
+        {
             self.issue(at, client, &format!("connect -k {server}"));
         }
         let is_polled = via.is_none() && (line.is_read() || line.has_result("NodeExists"));
@@ -139,7 +141,7 @@ impl Plan<'_> {
             let is_ephemeral = is_polled || self.is_removed_with(client, command);
             let verb = if is_ephemeral { "create -e" } else { "create" };
             self.issue(at, client, &command.replacen("create ", &format!("{verb} "), 1));
-            if let Some((_, step)) = self.steps.last_mut().filter(|_| is_polled) {
+            if is_polled && let Some((_, step)) = self.steps.last_mut() {
                 step["repeat"] = repeat.clone();
             }
         }
@@ -176,7 +178,8 @@ impl Plan<'_> {
         let ended = || self.events.iter().filter(|seen| seen.detail("session") == Some(client));
         let logged = ended().find_map(|seen| seen.detail("timeout_ms")?.parse().ok());
         let is_subject = is_automatic || ended().next().is_some();
-        let timeout = named.or(logged).or(self.option("session_timeout").filter(|_| is_subject));
+        let configured = if is_subject { self.option("session_timeout") } else { None };
+        let timeout = named.or(logged).or(configured);
         let library = self.recording.file.config.get("client").and_then(Value::as_str);
         let is_java = library.is_some_and(|name| name.contains("Java"));
         json!({

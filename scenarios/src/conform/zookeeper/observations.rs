@@ -116,7 +116,7 @@ impl Plan<'_> {
         let actions = self.recording.file.faults.iter();
         let stops = actions.filter(|action| ["kill", "pause"].contains(&action.action.as_str()));
         let mut targets = stops.map(|action| action.target.as_str());
-        let only = self.clients.first().copied().filter(|_| self.clients.len() == 1);
+        let only = if self.clients.len() == 1 { self.clients.first().copied() } else { None };
         targets.find(|name| self.clients.contains(name)).or(only)
     }
 

@@ -142,7 +142,10 @@ type Judged = Result<Option<usize>, Violation>;
 fn linearizability(run: &Observed<'_>) -> Judged {
     let check: &mut dyn Invariant<Proxy> = &mut LinearizableHistory::new(Model::Store, REFUSALS);
     check.at_end(run.end)?;
-    Ok(usize::try_from(check.exercised()).ok().filter(|_| !check.is_undecided()))
+    if check.is_undecided() {
+        return Ok(None);
+    }
+    Ok(usize::try_from(check.exercised()).ok())
 }
 
 /// Repeats the check of a history that is not linearizable, for its evidence.
@@ -198,8 +201,10 @@ impl Invariant<Proxy> for AtEnd {
         let is_liveness = self.info.kind == InvariantKind::Liveness && self.info != AVAILABILITY;
         if is_liveness && applies(&self.info, recovery.config()) {
             self.window = Some(recovery.window.clone());
-            let earlier = self.suspension.take().filter(|_| recovery.phase != Phase::Begins);
-            self.suspension = earlier.or_else(|| suspension(recovery));
+            if recovery.phase == Phase::Begins {
+                self.suspension = None;
+            }
+            self.suspension = self.suspension.take().or_else(|| suspension(recovery));
         }
         Ok(())
     }

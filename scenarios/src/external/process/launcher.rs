@@ -138,7 +138,8 @@ fn check_interpreter(program: &Path) -> Result<(), String> {
 
 /// Returns the file in the working directory, or else in `PATH`.
 fn locate(bin: &str) -> Option<PathBuf> {
-    let paths = std::env::var_os("PATH").filter(|_| !bin.contains('/')).unwrap_or_default();
+    let paths = if bin.contains('/') { None } else { std::env::var_os("PATH") };
+    let paths = paths.unwrap_or_default();
     let commands = std::env::split_paths(&paths).map(|folder| folder.join(bin));
     std::iter::once(Path::new(".").join(bin)).chain(commands).find(|path| path.is_file())
 }

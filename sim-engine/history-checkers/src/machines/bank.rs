@@ -220,7 +220,8 @@ impl Rules for Accounts {
     fn initial(&self) -> Vec<i64> {
         let least = if self.allows_overdrafts { i64::MIN } else { 0 };
         let mut numbers = [0, 0, least, i64::MAX].repeat(self.indices.len());
-        let each = self.amounts.get(&self.initial).filter(|_| self.initial != ValueId::NIL);
+        let each =
+            if self.initial == ValueId::NIL { None } else { self.amounts.get(&self.initial) };
         let listed = self.balances.get(&self.initial);
         for (key, index) in &self.indices {
             if let Some(balance) = each.or_else(|| Some(listed?.get(key).unwrap_or(&0))) {

@@ -53,7 +53,9 @@ pub(super) fn infer(index: &Index<'_>, level: Isolation, by_real_time: Option<Ev
         let mut successors =
             if key.is_list { list_order(key, snapshots) } else { register_order(key) };
         let of_writers = (by_real_time == Some(Evidence::StaleReads)).then(|| successors.clone());
-        if let Some(evidence) = by_real_time.filter(|_| !key.is_list) {
+        if !key.is_list
+            && let Some(evidence) = by_real_time
+        {
             for Precedence { earlier, later } in real_time::order(index, key, evidence) {
                 successors.entry(Some(earlier)).or_default().insert(key.writes[&later].txn);
             }

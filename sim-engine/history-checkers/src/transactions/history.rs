@@ -102,7 +102,10 @@ impl<'a> Key<'a> {
 
     /// Returns two reads of a list of which neither is a prefix of the other.
     pub(super) fn incompatible(&self) -> Option<[&Read<'a>; 2]> {
-        let longest = self.longest().filter(|_| self.is_list)?;
+        if !self.is_list {
+            return None;
+        }
+        let longest = self.longest()?;
         let other = self.reads.iter().find(|read| !longest.seen.starts_with(read.seen))?;
         Some([other, longest])
     }

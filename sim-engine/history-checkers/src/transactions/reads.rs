@@ -89,7 +89,10 @@ impl Reads<'_> {
 
     /// Checks that a list has all appends of another transaction or none, and in their order.
     fn check_appends(&self) -> Result<(), Anomaly> {
-        for read in self.key.reads.iter().filter(|_| self.key.is_list) {
+        if !self.key.is_list {
+            return Ok(());
+        }
+        for read in &self.key.reads {
             let mut missing: BTreeMap<usize, &[i64]> = BTreeMap::new();
             for value in read.seen {
                 let writer = self.key.writes[value].txn;

@@ -62,7 +62,7 @@ pub(super) fn order(index: &Index<'_>, key: &Key<'_>, evidence: Evidence) -> Vec
             latest.push_front(left);
             latest.truncate(LATEST_MAX);
         }
-        let read = access.read.filter(|_| evidence != Evidence::Writes);
+        let read = if evidence == Evidence::Writes { None } else { access.read };
         for later in read.into_iter().chain(access.written) {
             let earlier = latest.iter().map(|left| left.version).filter(|value| *value != later);
             order.extend(earlier.map(|earlier| Precedence { earlier, later }));

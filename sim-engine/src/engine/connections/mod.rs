@@ -170,9 +170,10 @@ impl<N: Node> Simulation<N> {
             let forgotten = stream.drop_queued();
             self.drop_messages(forgotten, how.cause());
         }
-        match how.notice().filter(|_| peer_has_link) {
-            Some(why) => self.send_segment(StreamId::new(index, end), Content::End(why), event),
-            None => self.remove_if_closed(index),
+        if peer_has_link && let Some(why) = how.notice() {
+            self.send_segment(StreamId::new(index, end), Content::End(why), event);
+        } else {
+            self.remove_if_closed(index);
         }
     }
 

@@ -251,7 +251,7 @@ impl Decisions {
         let elected = if self.rules.mutant == Some(ELECT_LONGEST) {
             self.longest_log(partition)
         } else {
-            let last_leader = state.last_leader.filter(|_| state.elr.is_empty());
+            let last_leader = if state.elr.is_empty() { state.last_leader } else { None };
             let any = if allows_unclean { self.topic.replicas(partition) } else { &[] };
             [&state.isr, &state.elr, last_leader.as_slice(), any].into_iter().find_map(first_active)
         };

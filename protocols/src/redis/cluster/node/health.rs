@@ -40,8 +40,10 @@ impl Member {
         let has_failed = |node| {
             self.fail.contains_key(&node) || cx.mutant(PFAIL_UNCOVERS) && self.pfail.contains(&node)
         };
+        if !cx.config().cluster.require_full_coverage {
+            return Health::Good;
+        }
         let gap = conf.map.parts(0..SLOTS).find(|(_, owner)| owner.is_none_or(has_failed));
-        let gap = gap.filter(|_| cx.config().cluster.require_full_coverage);
         gap.map_or(Health::Good, |(slots, _)| Health::Uncovered(slots.start))
     }
 

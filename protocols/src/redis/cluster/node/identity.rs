@@ -43,7 +43,10 @@ impl Member {
     /// also adds a new ID, in place of one that no longer replies.
     pub(super) fn on_rumor(&mut self, cx: &Cx<'_>, node: NodeId, told: Identity, out: &mut Out) {
         let known = self.conf().identity(node);
-        let Some(address) = told.address.filter(|_| known != told) else { return };
+        if known == told {
+            return;
+        }
+        let Some(address) = told.address else { return };
         if known.id == told.id {
             if self.is_failing(node) {
                 self.set_address(node, address, out);

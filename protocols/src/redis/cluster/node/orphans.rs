@@ -21,7 +21,10 @@ impl Member {
         // The check reads all nodes, so a large cluster does it only once a second.
         let is_due = self.is_small() || self.ticks.is_multiple_of(10);
         let is_allowed = is_due && self.is_ok && config.allow_replica_migration;
-        let Some(master) = self.master().filter(|_| is_allowed) else { return };
+        if !is_allowed {
+            return;
+        }
+        let Some(master) = self.master() else { return };
         let healthy = self.replicas_of(master).filter(|it| !self.is_failing(*it)).count();
         if healthy <= usize::from(config.migration_barrier) || self.fail.contains_key(&master) {
             return;

@@ -116,7 +116,9 @@ impl Member {
     }
 
     pub(super) fn on_link_up(&mut self, cx: &mut Cx<'_>, link: LinkId<Port>, out: &mut Out) {
-        if let Some(own) = self.links.get_mut(&link.peer).filter(|_| link.is_dialed()) {
+        if link.is_dialed()
+            && let Some(own) = self.links.get_mut(&link.peer)
+        {
             own.is_up = true;
             self.ping(cx, link.peer, out);
         }

@@ -9,18 +9,23 @@ use super::{Member, View};
 use crate::deployment::{Address, Kind, Settings};
 use crate::read::format::{Format, cells};
 use crate::read::layers::Origin;
-use crate::read::line::{Line, is_among, is_hex, is_listed, shown, unquoted};
+use crate::read::line::{Line, is_hex, is_listed, shown, unquoted};
 use crate::read::notes::Notes;
 use crate::read::sections::Section;
 use crate::read::{address, options};
 
 /// Flags, variables and keys that change no result. Those of TLS are not judged.
-const HARMLESS: &str = "data-dir wal-dir max-* quota-backend-bytes backend-* auto-compaction-* \
-    snapshot-catchup-entries grpc-keepalive-* enable-* log* debug metrics listen-metrics-urls \
-    listen-client-http-urls cors host-whitelist auth-token* bcrypt-cost warning-* socket-reuse-* \
-    experimental-* feature-gates v2-deprecation discovery-* proxy-* cert-file key-file ca-file \
-    trusted-ca-file client-* peer-* auto-tls cipher-suites tls-* self-signed-cert-validity \
-    unsupported-arch opts ver version root-password* snapshots-dir on-k8s";
+#[rustfmt::skip]
+const HARMLESS: &[&str] = &[
+    "data-dir", "wal-dir", "max-*", "quota-backend-bytes", "backend-*", "auto-compaction-*",
+    "snapshot-catchup-entries", "grpc-keepalive-*", "enable-*", "log*", "debug", "metrics",
+    "listen-metrics-urls", "listen-client-http-urls", "cors", "host-whitelist", "auth-token*",
+    "bcrypt-cost", "warning-*", "socket-reuse-*", "experimental-*", "feature-gates",
+    "v2-deprecation", "discovery-*", "proxy-*", "cert-file", "key-file", "ca-file",
+    "trusted-ca-file", "client-*", "peer-*", "auto-tls", "cipher-suites", "tls-*",
+    "self-signed-cert-validity", "unsupported-arch", "opts", "ver", "version", "root-password*",
+    "snapshots-dir", "on-k8s",
+];
 
 /// A setting whose value is a list of URLs.
 struct Urls<'a> {
@@ -226,7 +231,7 @@ fn rows<'a>(section: &Section<'a>) -> Result<View<'a>, Problem> {
         }
         // Before etcd 3.4, the column of learners does not exist.
         let is_whole =
-            row.len() >= columns && row.get(5).is_none_or(|cell| is_among(cell, "true false"));
+            row.len() >= columns && row.get(5).is_none_or(|cell| matches!(*cell, "true" | "false"));
         let member = match row.as_slice() {
             [_, _, name, peers, clients, ..] if is_whole => listed(at, name, peers, clients)?,
             [_, "unstarted", "", peers] => listed(at, "", peers, "")?,

@@ -6,7 +6,7 @@ use super::{Member, View};
 use crate::deployment::{Kind, Settings};
 use crate::read::format::Format;
 use crate::read::layers::Origin;
-use crate::read::line::{Line, is_among};
+use crate::read::line::Line;
 use crate::read::notes::Notes;
 use crate::read::paths::{file_name, folder};
 use crate::read::sections::Section;
@@ -89,7 +89,9 @@ fn parse<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<View<'a>, Probl
                 view.name = Some(at.whole_number::<i64>("`serverId`", value)?.to_string());
             }
             "myid" => view.name = Some(at.whole_number::<u64>("the id", value)?.to_string()),
-            "peertype" => view.is_observer = is_among(&value.to_ascii_lowercase(), "observer 1"),
+            "peertype" => {
+                view.is_observer = matches!(value.to_ascii_lowercase().as_str(), "observer" | "1");
+            }
             "dynamicconfigfile" | "quorumport" => view.has_peers = true,
             _ => {
                 options::note_unmodeled(Kind::ZooKeeper, &key, value, notes);

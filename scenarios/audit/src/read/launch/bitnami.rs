@@ -8,7 +8,6 @@ use super::machine::{COPY_OUT, Machine};
 use super::programs;
 use super::snippet::Snippet;
 use super::variables::Variables;
-use crate::read::line::is_among;
 
 const SERVER: &str = "protected-mode no
     port ${REDIS_PORT_NUMBER:-6379}
@@ -43,15 +42,18 @@ const CLUSTER: &str = "cluster-enabled yes
 
 /// The variables outside the templates: first those that are read, then those that change no
 /// result, then those that are meant for clients and that the scripts ignore.
-const OTHERS: &str = "REDIS_REPLICATION_MODE REDIS_DISABLE_COMMANDS REDIS_EXTRA_FLAGS REDIS_NODES \
-    REDIS_CLUSTER_CREATOR REDIS_CLUSTER_REPLICAS \
-    REDIS_DATABASE REDIS_IO_THREADS* REDIS_RDB_POLICY_DISABLED REDIS_CLUSTER_DYNAMIC_IPS \
-    REDIS_DNS_RETRIES REDIS_CLUSTER_DNS_* REDIS_CLUSTER_SLEEP_* REDIS_CLUSTER_ANNOUNCE_HOSTNAME \
-    REDIS_CLUSTER_PREFERRED_ENDPOINT_TYPE REDIS_SENTINEL_ANNOUNCE_HOSTNAMES REDIS_SENTINEL_HOST \
-    REDIS_SENTINEL_MASTER_NAME REDIS_ALLOW_REMOTE_CONNECTIONS=yes REDIS_TLS_ENABLED=no \
-    REDIS_SENTINEL_TLS_ENABLED=no \
-    REDIS_HOST REDIS_URL REDIS_DB REDIS_VERSION REDIS_MASTER_NAME REDIS_PORT=6379 \
-    REDIS_MASTER_PORT=6379 REDIS_SENTINEL_PORT=26379";
+#[rustfmt::skip]
+const OTHERS: &[&str] = &[
+    "REDIS_REPLICATION_MODE", "REDIS_DISABLE_COMMANDS", "REDIS_EXTRA_FLAGS", "REDIS_NODES",
+    "REDIS_CLUSTER_CREATOR", "REDIS_CLUSTER_REPLICAS",
+    "REDIS_DATABASE", "REDIS_IO_THREADS*", "REDIS_RDB_POLICY_DISABLED", "REDIS_CLUSTER_DYNAMIC_IPS",
+    "REDIS_DNS_RETRIES", "REDIS_CLUSTER_DNS_*", "REDIS_CLUSTER_SLEEP_*",
+    "REDIS_CLUSTER_ANNOUNCE_HOSTNAME", "REDIS_CLUSTER_PREFERRED_ENDPOINT_TYPE",
+    "REDIS_SENTINEL_ANNOUNCE_HOSTNAMES", "REDIS_SENTINEL_HOST", "REDIS_SENTINEL_MASTER_NAME",
+    "REDIS_ALLOW_REMOTE_CONNECTIONS=yes", "REDIS_TLS_ENABLED=no", "REDIS_SENTINEL_TLS_ENABLED=no",
+    "REDIS_HOST", "REDIS_URL", "REDIS_DB", "REDIS_VERSION", "REDIS_MASTER_NAME", "REDIS_PORT=6379",
+    "REDIS_MASTER_PORT=6379", "REDIS_SENTINEL_PORT=26379",
+];
 
 /// The variables under the names that they have for Redis, and as the templates need them.
 fn translated(given: &Variables, at: &Snippet, product: &str) -> Result<Variables, Problem> {
@@ -118,7 +120,7 @@ fn check_passwords(variables: &Variables, at: &Snippet, is_replica: bool) -> Res
 pub(super) fn check_etcd(variables: &Variables, at: &Snippet) -> Result<(), Problem> {
     let mut names = variables.0.keys();
     let has_password =
-        names.any(|name| is_among(name, "ETCD_ROOT_PASSWORD ETCD_ROOT_PASSWORD_FILE"));
+        names.any(|name| matches!(name.as_str(), "ETCD_ROOT_PASSWORD" | "ETCD_ROOT_PASSWORD_FILE"));
     if has_password || is_yes(variables, "ALLOW_NONE_AUTHENTICATION") {
         return Ok(());
     }

@@ -6,7 +6,6 @@ use super::Draft;
 use super::snippet::Snippet;
 use crate::deployment::Address;
 use crate::read::format::Format;
-use crate::read::line::is_among;
 use crate::read::{PROCESSES_MAX, too_large};
 
 const SLOTS: usize = 16_384;
@@ -46,7 +45,10 @@ impl Creation {
         let replicas = pairs().find(|pair| pair[0].text == "--cluster-replicas");
         let nodes = pairs()
             .skip(start)
-            .filter(|pair| pair[1].text.contains(':') && !is_among(&pair[0].text, "-a --pass -u"))
+            .filter(|pair| {
+                pair[1].text.contains(':')
+                    && !matches!(pair[0].text.as_str(), "-a" | "--pass" | "-u")
+            })
             .map(|pair| pair[1].text.trim().to_owned());
         Self::new(&arguments[start], nodes.collect(), replicas.map(|pair| &pair[1])).map(Some)
     }

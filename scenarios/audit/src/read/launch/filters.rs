@@ -5,7 +5,6 @@ use partitura::Problem;
 use super::machine::{Machine, UNLISTED};
 use super::script::UNKNOWN;
 use super::snippet::{Snippet, joined};
-use crate::read::line::is_among;
 
 /// Follows a last line that has no line break, and that further text would continue.
 pub(super) const UNENDED: &str = "\n";
@@ -49,7 +48,7 @@ pub(super) fn sed(
     path: &Snippet,
 ) -> Result<Vec<Snippet>, Problem> {
     let mut lines = machine.content(path)?;
-    let expressions = options.iter().filter(|word| !is_among(&word.text, "-i -e"));
+    let expressions = options.iter().filter(|word| !matches!(word.text.as_str(), "-i" | "-e"));
     for expression in expressions.flat_map(|word| word.text.split(';')) {
         for line in lines.iter_mut().filter(|line| !line.text.contains(UNKNOWN)) {
             match substituted(expression.trim(), &line.text) {

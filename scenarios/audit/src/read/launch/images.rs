@@ -7,7 +7,7 @@ use super::machine::Machine;
 use super::snippet::Snippet;
 use super::variables::Variables;
 use crate::deployment::Version;
-use crate::read::line::{is_among, is_listed, shown};
+use crate::read::line::{is_listed, shown};
 use crate::read::paths::{file_name, folder};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -26,8 +26,11 @@ pub(super) enum Image {
 }
 
 /// What precedes the name of an official image, also on a mirror.
-const OFFICIAL: &str = "library docker.io amd64 arm64v8 arm32v7 valkey coreos etcd-development \
-    registry.k8s.io k8s.gcr.io google_containers google-containers";
+#[rustfmt::skip]
+const OFFICIAL: &[&str] = &[
+    "library", "docker.io", "amd64", "arm64v8", "arm32v7", "valkey", "coreos", "etcd-development",
+    "registry.k8s.io", "k8s.gcr.io", "google_containers", "google-containers",
+];
 const BITNAMI: [&str; 6] =
     ["redis", "redis-sentinel", "redis-cluster", "valkey", "valkey-sentinel", "valkey-cluster"];
 
@@ -37,11 +40,11 @@ impl Image {
         let (name, tag) = file_name(path).split_once(':').unwrap_or((file_name(path), ""));
         let owner = file_name(folder(path));
         // Under the same name, a third party has a start script of its own.
-        let is_official = owner.is_empty() || is_among(owner, OFFICIAL);
-        let is_bitnami = is_among(owner, "bitnami bitnamilegacy bitnamisecure");
+        let is_official = owner.is_empty() || OFFICIAL.contains(&owner);
+        let is_bitnami = matches!(owner, "bitnami" | "bitnamilegacy" | "bitnamisecure");
         match name {
             "redis" | "valkey" if is_official => Self::Redis,
-            "zookeeper" if is_official && is_listed(tag, "3.3* 3.4*") => Self::OldZooKeeper,
+            "zookeeper" if is_official && is_listed(tag, &["3.3*", "3.4*"]) => Self::OldZooKeeper,
             "zookeeper" if is_official => Self::ZooKeeper,
             "etcd" if is_official => Self::Etcd,
             "zookeeper" if is_bitnami => Self::BitnamiZooKeeper,
@@ -134,7 +137,7 @@ pub(super) fn filled(template: &str, variables: &Variables, at: &Snippet) -> Vec
 /// Whether a script of bitnami takes a variable for true.
 pub(super) fn is_yes(variables: &Variables, name: &str) -> bool {
     let value = variables.get(name).map(|value| value.text.to_ascii_lowercase());
-    value.is_some_and(|value| is_among(&value, "yes true 1"))
+    value.is_some_and(|value| matches!(value.as_str(), "yes" | "true" | "1"))
 }
 
 /// Refuses a variable of an image, unless a template has it or `others` lists it. An entry
@@ -143,12 +146,12 @@ pub(super) fn check_known(
     name: &str,
     value: &Snippet,
     templates: &str,
-    others: &str,
+    others: &[&str],
 ) -> Result<(), Problem> {
     let mut references = templates.split("${").skip(1);
     let is_known = references.any(|reference| reference.split([':', '}']).next() == Some(name))
         || is_listed(name, others)
-        || is_among(&format!("{name}={}", value.text), others);
+        || others.contains(&format!("{name}={}", value.text).as_str());
     if is_known || value.text.is_empty() {
         return Ok(());
     }

@@ -33,7 +33,6 @@ use self::store::Store;
 use self::yaml::Node;
 use super::files::Input;
 use super::format::{self, Format, mentions_product};
-use super::line::is_among;
 use super::options::canonical;
 use super::paths::{ending, file_name, folder};
 use super::sections::Section;
@@ -250,7 +249,7 @@ fn documents(section: &Section<'_>, inputs: &[Input]) -> Result<Vec<Node>, Probl
     }
     text.push('\n');
     let is_named = super::is_named(section.path, inputs);
-    let is_yaml = is_among(ending(section.path), "yaml yml");
+    let is_yaml = matches!(ending(section.path), "yaml" | "yml");
     let is_compose = is_yaml && section.lines.iter().any(|line| line.text == "services:");
     let is_of_etcd = section.lines.iter().any(|&line| {
         line.indent == 0

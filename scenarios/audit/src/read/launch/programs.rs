@@ -6,7 +6,6 @@ use super::machine::{COPY_OUT, Machine};
 use super::snippet::{Snippet, joined};
 use super::{Draft, etcd, zookeeper};
 use crate::read::format::{self, Format, REDIS_PROGRAMS};
-use crate::read::line::is_among;
 use crate::read::paths::file_name;
 
 /// Commands of clients after which the servers differ from their files.
@@ -20,7 +19,7 @@ pub(super) fn start(
     arguments: &[Snippet],
 ) -> Result<bool, Problem> {
     let name = file_name(&program.text);
-    let is_redis = is_among(name, REDIS_PROGRAMS);
+    let is_redis = REDIS_PROGRAMS.contains(&name);
     let is_zookeeper = name == "zkServer.sh" && machine.image.is_some();
     if !is_redis && !is_zookeeper && name != "etcd" {
         check_other(machine, program, arguments)?;
@@ -53,7 +52,8 @@ fn check_other(
     program: &Snippet,
     arguments: &[Snippet],
 ) -> Result<(), Problem> {
-    let is_client = is_among(file_name(&program.text), "redis-cli valkey-cli etcdctl etcdutl");
+    let is_client =
+        matches!(file_name(&program.text), "redis-cli" | "valkey-cli" | "etcdctl" | "etcdutl");
     let is_in_container = machine.image.is_some();
     if is_client && is_in_container && changes_servers(arguments) {
         return Err(program.problem("this command changes the servers while they run", COPY_OUT));
@@ -118,8 +118,8 @@ pub(super) fn redis(
 /// Redis would take the name of a variable for the password.
 fn check_literal(line: &Snippet) -> Result<(), Problem> {
     let words = line.line().words();
-    let names = "requirepass masterauth primaryauth auth-pass sentinel-pass";
-    let has_password = words.iter().take(2).any(|word| is_among(word, names));
+    let names = ["requirepass", "masterauth", "primaryauth", "auth-pass", "sentinel-pass"];
+    let has_password = words.iter().take(2).any(|word| names.contains(word));
     if has_password && words.last().is_some_and(|word| word.starts_with("${")) {
         let what = "nothing expands the variable in this line: Redis reads the file as it is";
         return Err(line.problem(what, "fill it in before the start, as `sed` does"));
@@ -139,7 +139,8 @@ fn directives(arguments: &[Snippet]) -> Vec<Snippet> {
         if let Some(directive) = text.strip_prefix("--") {
             lines.push(word.with(directive));
         } else if let Some(line) = lines.last_mut() {
-            let is_password = is_among(&line.text, "requirepass masterauth primaryauth");
+            let is_password =
+                matches!(line.text.as_str(), "requirepass" | "masterauth" | "primaryauth");
             line.text = if is_password || text.is_empty() {
                 format!("{} \"{}\"", line.text, escaped(text))
             } else {

@@ -5,7 +5,7 @@ use partitura::Problem;
 use super::machine::Machine;
 use super::snippet::Snippet;
 use super::variables::{closed, name_length};
-use crate::read::line::{is_among, unquoted};
+use crate::read::line::unquoted;
 
 /// Stands for a text that only a run of the script would show.
 pub(super) const UNKNOWN: &str = "${unknown?}";
@@ -14,7 +14,11 @@ const BREAK: &str = "\0";
 /// Marks a quoted word, which stays even if it is empty.
 const QUOTED: &str = "\u{1}";
 /// The shell or the image sets these, so their defaults do not apply.
-const PRESET: &str = "HOME PATH PWD SHELL USER UID EUID PPID RANDOM REDIS_VERSION VALKEY_VERSION";
+#[rustfmt::skip]
+const PRESET: &[&str] = &[
+    "HOME", "PATH", "PWD", "SHELL", "USER", "UID", "EUID", "PPID", "RANDOM", "REDIS_VERSION",
+    "VALKEY_VERSION",
+];
 
 #[derive(Default)]
 pub(super) struct Command {
@@ -48,7 +52,9 @@ pub(super) fn commands(script: &Snippet) -> Result<Vec<Command>, Problem> {
         let (text, mut after) = rest.split_at(token_length(rest).ok_or_else(unclosed)?);
         number += text.matches('\n').count();
         // An operator without a command stays a word, which is no known program.
-        if open.words.len() + open.redirections.len() > 0 && is_among(text, "\n ; & && | || ( )") {
+        if open.words.len() + open.redirections.len() > 0
+            && matches!(text, "\n" | ";" | "&" | "&&" | "|" | "||" | "(" | ")")
+        {
             open.end = at.with(text);
             commands.push(std::mem::take(&mut open));
         } else if redirection_length(text).is_some() {
@@ -72,7 +78,8 @@ pub(super) fn commands(script: &Snippet) -> Result<Vec<Command>, Problem> {
 
 /// Takes the lines of a command's here-document. Returns the text after them.
 fn take_document<'t>(command: &mut Command, mut rest: &'t str, number: &mut usize) -> &'t str {
-    let found = command.redirections.iter().find(|(operator, _)| is_among(operator, "<< <<-"));
+    let found =
+        command.redirections.iter().find(|(operator, _)| matches!(operator.as_str(), "<<" | "<<-"));
     let Some((operator, end)) = found else { return rest };
     while let Some((line, after)) = rest.split_once('\n') {
         let line = if operator == "<<-" { line.trim_start() } else { line };
@@ -145,7 +152,8 @@ impl Machine<'_, '_> {
                 self.store.spend(word, value.len())?;
             }
             // The command of a server without an image is mostly copied from `ps`.
-            let can_match = is_bare && self.image.is_some() && !is_among(&word.text, "[ [[");
+            let can_match =
+                is_bare && self.image.is_some() && !matches!(word.text.as_str(), "[" | "[[");
             if can_match && value.contains(['*', '?', '[', '{', '~']) && !value.contains("${") {
                 text.push_str(UNKNOWN);
             }
@@ -179,7 +187,7 @@ impl Machine<'_, '_> {
     fn variable(&self, reference: &str) -> Option<String> {
         let (name, rule) = reference.split_at(name_length(reference));
         let value = self.shell.locals.0.get(name).or(self.variables.0.get(name));
-        let is_own = name.starts_with(char::is_alphabetic) && !is_among(name, PRESET);
+        let is_own = name.starts_with(char::is_alphabetic) && !PRESET.contains(&name);
         let is_fallback = rule.starts_with(":-") || rule.starts_with(":?");
         let is_plain = |text: &&str| is_own && !text.contains(['$', '`', '\\', '"', '\'', '~']);
         match value.map(|value| value.text.clone()) {

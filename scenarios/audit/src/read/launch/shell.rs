@@ -13,18 +13,27 @@ use super::snippet::{Snippet, joined};
 use super::variables::{Variables, assignment};
 use super::{filters, images, programs};
 use crate::read::format::REDIS_PROGRAMS;
-use crate::read::line::is_among;
 use crate::read::paths::file_name;
 
 const DEPTH_MAX: usize = 16;
-const KEYWORDS: &str = "if then elif else fi while until for do done !";
-const OPTIONS: &str = "-c -ec -xc -exc -s -e -u -x -eu -ex -eux -o -eo -euo -euxo pipefail";
-const WRAPPERS: &str = "exec env sudo nohup tini dumb-init --";
-const CLIENTS: &str = "redis-cli valkey-cli redis-benchmark etcdctl zkCli.sh sleep tail";
+const KEYWORDS: &[&str] =
+    &["if", "then", "elif", "else", "fi", "while", "until", "for", "do", "done", "!"];
+#[rustfmt::skip]
+const OPTIONS: &[&str] = &[
+    "-c", "-ec", "-xc", "-exc", "-s", "-e", "-u", "-x", "-eu", "-ex", "-eux", "-o", "-eo", "-euo",
+    "-euxo", "pipefail",
+];
+const WRAPPERS: &[&str] = &["exec", "env", "sudo", "nohup", "tini", "dumb-init", "--"];
+const CLIENTS: &[&str] =
+    &["redis-cli", "valkey-cli", "redis-benchmark", "etcdctl", "zkCli.sh", "sleep", "tail"];
 /// These change no configuration, and are taken to succeed.
-const QUIET: &str = ": true break sleep wait mkdir chmod chown date ls apk apt-get";
+#[rustfmt::skip]
+const QUIET: &[&str] = &[
+    ":", "true", "break", "sleep", "wait", "mkdir", "chmod", "chown", "date", "ls", "apk",
+    "apt-get",
+];
 /// These change nothing, but can fail.
-const PROBES: &str = "[ [[ test grep ping nc getent nslookup";
+const PROBES: &[&str] = &["[", "[[", "test", "grep", "ping", "nc", "getent", "nslookup"];
 const SYNTAX: &str = "the audit does not follow the shell syntax in this line";
 
 /// The state of one script.
@@ -53,16 +62,19 @@ impl Machine<'_, '_> {
         for command in script::commands(script)? {
             let end = command.end.text.as_str();
             let all = &command.words;
-            let count = all.iter().take_while(|word| is_among(&word.text, KEYWORDS)).count();
+            let count =
+                all.iter().take_while(|word| KEYWORDS.contains(&word.text.as_str())).count();
             for keyword in &all[..count] {
-                n_blocks += usize::from(is_among(&keyword.text, "if while until for"));
-                n_blocks = n_blocks.saturating_sub(usize::from(is_among(&keyword.text, "fi done")));
+                n_blocks +=
+                    usize::from(matches!(keyword.text.as_str(), "if" | "while" | "until" | "for"));
+                n_blocks = n_blocks
+                    .saturating_sub(usize::from(matches!(keyword.text.as_str(), "fi" | "done")));
             }
             self.is_unsure = was_unsure || is_linked || n_blocks + count > 0 || end == "|";
             let is_exec = self.step(&command, &all[count..])?;
             let can_fail = self.shell.can_have_failed || (count > 0 && all[0].text != "done");
             // With `set -e`, a failure outside a condition ends the script.
-            let can_end = can_fail && !self.is_unsure && !is_among(end, "&& ||");
+            let can_end = can_fail && !self.is_unsure && !matches!(end, "&&" | "||");
             if can_end || (is_exec && self.is_unsure) {
                 self.refuse(&command.end, "the files do not show whether the script ends here");
             }
@@ -71,7 +83,7 @@ impl Machine<'_, '_> {
                 break;
             }
             if n_blocks == 0 {
-                is_linked = is_among(end, "|| |") || (end == "&&" && (is_linked || can_fail));
+                is_linked = matches!(end, "||" | "|") || (end == "&&" && (is_linked || can_fail));
             }
         }
         let can_have_failed = self.shell.can_have_failed || self.is_unsure;
@@ -84,7 +96,7 @@ impl Machine<'_, '_> {
     fn step(&mut self, command: &Command, words: &[Snippet]) -> Result<bool, Problem> {
         let at = words.first().unwrap_or(&command.end);
         let end = command.end.text.as_str();
-        if is_among(end, "( )") {
+        if matches!(end, "(" | ")") {
             self.refuse(at, SYNTAX);
         } else if self.image.is_some() && (end == "&" || !self.drafts.is_empty()) {
             self.refuse(at, "this command runs in the background, or after the server has started");
@@ -166,7 +178,7 @@ impl Machine<'_, '_> {
         input: Vec<Snippet>,
     ) -> Result<Vec<Snippet>, Problem> {
         let is_prefix = |word: &&Snippet| {
-            assignment(&word.text).is_some() || is_among(file_name(&word.text), WRAPPERS)
+            assignment(&word.text).is_some() || WRAPPERS.contains(&file_name(&word.text))
         };
         // A wrapper without a command is a program that is not listed.
         let count = words.iter().rev().skip(1).rev().take_while(is_prefix).count();
@@ -204,11 +216,13 @@ impl Machine<'_, '_> {
         input: Vec<Snippet>,
     ) -> Result<Vec<Snippet>, Problem> {
         let name = file_name(&program.text);
-        let n_options = arguments.iter().take_while(|word| is_among(&word.text, OPTIONS)).count();
+        let n_options =
+            arguments.iter().take_while(|word| OPTIONS.contains(&word.text.as_str())).count();
         let is_inline = arguments[..n_options].iter().any(|word| word.text.ends_with('c'));
-        let is_shell = is_among(name, "sh bash ash dash");
-        let is_query = arguments.last().is_some_and(|word| is_among(&word.text, "ping PING"));
-        self.has_client |= is_among(name, CLIENTS);
+        let is_shell = matches!(name, "sh" | "bash" | "ash" | "dash");
+        let is_query =
+            arguments.last().is_some_and(|word| matches!(word.text.as_str(), "ping" | "PING"));
+        self.has_client |= CLIENTS.contains(&name);
         match (name, &arguments[n_options..]) {
             ("echo", _) => return Ok(filters::echo(program, arguments)),
             ("printf", _) => return filters::printf(self, program, arguments),
@@ -227,13 +241,13 @@ impl Machine<'_, '_> {
             (_, [script]) if is_shell && is_inline => self.follow(script, &[])?,
             (_, [script, _, rest @ ..]) if is_shell && is_inline => self.follow(script, rest)?,
             (_, [path, rest @ ..]) if is_shell => self.start(path, rest, true)?,
-            _ if is_among(name, PROBES) || (is_among(name, CLIENTS) && is_query) => {
+            _ if PROBES.contains(&name) || (CLIENTS.contains(&name) && is_query) => {
                 self.shell.can_have_failed = true;
             }
             ("sleep", [time]) if time.text.starts_with("inf") => {
                 self.refuse(program, "this command never ends");
             }
-            _ if is_among(name, QUIET) || (name == "set" && n_options == arguments.len()) => {}
+            _ if QUIET.contains(&name) || (name == "set" && n_options == arguments.len()) => {}
             _ => self.start(program, arguments, program.text.contains('/'))?,
         }
         Ok(vec![program.with(UNKNOWN)])
@@ -263,10 +277,10 @@ impl Machine<'_, '_> {
         self.refuse(program, UNLISTED);
         // It can start a server unseen, and the deployment would then lack a process.
         let mut words = rest.iter().flat_map(|word| word.text.split_whitespace());
-        let names_server = words.any(|word| is_among(file_name(word), REDIS_PROGRAMS));
+        let names_server = words.any(|word| REDIS_PROGRAMS.contains(&file_name(word)));
         let name = file_name(&program.text);
-        let is_file = program.text.contains(['/', '.']) && !is_among(name, CLIENTS);
-        let is_script = is_file || name.ends_with("?}") || is_among(name, "eval source");
+        let is_file = program.text.contains(['/', '.']) && !CLIENTS.contains(&name);
+        let is_script = is_file || name.ends_with("?}") || matches!(name, "eval" | "source");
         let has_server = self.image.is_some_and(|image| image != Image::Other);
         let can_start = names_server || (is_script && has_server && self.depth > 1);
         self.has_started |= can_start;

@@ -7,20 +7,24 @@ use super::snippet::{Snippet, statements};
 use super::store::Store;
 use super::variables::{SHELL_SEPARATORS, Variables, is_variable};
 use super::{Draft, etcd};
-use crate::read::line::{is_among, is_listed, shown};
+use crate::read::line::{is_listed, shown};
 use crate::read::paths::{file_name, folder};
 use crate::read::sections::Section;
 use crate::read::{PROCESSES_MAX, too_large};
 
 /// The directives of `[Service]` that change neither a setting nor a connection.
-const HARMLESS: &str = "Type User Group DynamicUser SupplementaryGroups Restart* Timeout* \
-    Start* Watchdog* Limit* WorkingDirectory Standard* Syslog* Log* Kill* Send* PIDFile UMask \
-    NotifyAccess RemainAfterExit SuccessExitStatus PermissionsStartOnly ExecStop* ExecReload \
-    OOM* Nice IO* CPU* Memory* Tasks* Slice RuntimeDirectory* StateDirectory* Configuration* \
-    Protect* Restrict* PrivateTmp PrivateDevices PrivateUsers ReadWrite* ReadOnly* SystemCall* \
-    NoNewPrivileges Capability* AmbientCapabilities LockPersonality RemoveIPC \
-    ExecPaths NoExecPaths";
-const PREPARATIONS: &str = "mkdir chown chmod sleep";
+#[rustfmt::skip]
+const HARMLESS: &[&str] = &[
+    "Type", "User", "Group", "DynamicUser", "SupplementaryGroups", "Restart*", "Timeout*", "Start*",
+    "Watchdog*", "Limit*", "WorkingDirectory", "Standard*", "Syslog*", "Log*", "Kill*", "Send*",
+    "PIDFile", "UMask", "NotifyAccess", "RemainAfterExit", "SuccessExitStatus",
+    "PermissionsStartOnly", "ExecStop*", "ExecReload", "OOM*", "Nice", "IO*", "CPU*", "Memory*",
+    "Tasks*", "Slice", "RuntimeDirectory*", "StateDirectory*", "Configuration*", "Protect*",
+    "Restrict*", "PrivateTmp", "PrivateDevices", "PrivateUsers", "ReadWrite*", "ReadOnly*",
+    "SystemCall*", "NoNewPrivileges", "Capability*", "AmbientCapabilities", "LockPersonality",
+    "RemoveIPC", "ExecPaths", "NoExecPaths",
+];
+const PREPARATIONS: &[&str] = &["mkdir", "chown", "chmod", "sleep"];
 
 /// The section `[Service]` of a unit, after its drop-ins.
 #[derive(Default)]
@@ -90,7 +94,7 @@ impl Service {
                 "EnvironmentFile" if is_reset => service.files.clear(),
                 "EnvironmentFile" => service.files.push(value),
                 "ExecStart" => service.command = (!is_reset).then_some(value),
-                "ExecStartPre" | "ExecStartPost" if is_among(program, PREPARATIONS) => {}
+                "ExecStartPre" | "ExecStartPost" if PREPARATIONS.contains(&program) => {}
                 other if is_listed(other, HARMLESS) => {}
                 other => {
                     let what = format!("the audit does not know what `{}` changes", shown(other));
@@ -142,7 +146,7 @@ impl Service {
 
 /// Whether a command has syntax that only a shell follows, and starts none.
 fn needs_shell(command: &Snippet) -> Result<bool, Problem> {
-    if is_among(file_name(command.line().first_word()), "sh bash") {
+    if matches!(file_name(command.line().first_word()), "sh" | "bash") {
         return Ok(false);
     }
     let is_of_shell = |word: &Snippet| {

@@ -6,7 +6,6 @@ use partitura::Problem;
 use saphyr_parser::{Event, Parser, ScalarStyle, StrInput, Tag};
 
 use super::snippet::Snippet;
-use crate::read::line::is_among;
 
 const DEPTH_MAX: usize = 32;
 /// The memory of a tree, with a copy for each alias.
@@ -124,7 +123,7 @@ impl<'t> Reader<'t> {
             Event::Alias(anchor) => return self.alias(anchor).map(Some),
             Event::Scalar(text, style, anchor, tag) => {
                 self.spend(text.len())?;
-                let is_null = text.is_empty() || is_among(&text, "~ null");
+                let is_null = matches!(&*text, "" | "~" | "null");
                 if style != ScalarStyle::Plain || !is_null {
                     node.is_scalar = true;
                     node.at.text = text.into_owned();

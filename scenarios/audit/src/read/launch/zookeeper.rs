@@ -20,9 +20,10 @@ struct Script {
     /// What separates the entries of the list, if those lack `server.N=`.
     separators: &'static [char],
     /// The further variables that are read, or that change no result.
-    others: &'static str,
+    others: &'static [&'static str],
 }
 
+#[rustfmt::skip]
 const OFFICIAL: Script = Script {
     file: Some("/conf/zoo.cfg"),
     template: "tickTime=${ZOO_TICK_TIME:-2000}
@@ -34,9 +35,12 @@ const OFFICIAL: Script = Script {
     id: "ZOO_MY_ID",
     list: "ZOO_SERVERS",
     separators: &[],
-    others: "ZOO_CFG_EXTRA ZOO_PORT ZOO_LOG* ZOO_AUTOPURGE_* ZOO_MAX_CLIENT_CNXNS \
-        ZOO_STANDALONE_ENABLED ZOO_ADMINSERVER_ENABLED ZOO_4LW_COMMANDS_WHITELIST",
+    others: &[
+        "ZOO_CFG_EXTRA", "ZOO_PORT", "ZOO_LOG*", "ZOO_AUTOPURGE_*", "ZOO_MAX_CLIENT_CNXNS",
+        "ZOO_STANDALONE_ENABLED", "ZOO_ADMINSERVER_ENABLED", "ZOO_4LW_COMMANDS_WHITELIST",
+    ],
 };
+#[rustfmt::skip]
 const BITNAMI: Script = Script {
     file: Some("/opt/bitnami/zookeeper/conf/zoo.cfg"),
     template: "clientPort=${ZOO_PORT_NUMBER:-2181}
@@ -51,13 +55,17 @@ const BITNAMI: Script = Script {
     id: "ZOO_SERVER_ID",
     list: "ZOO_SERVERS",
     separators: &[',', ';', ' '],
-    others: "ZOO_LOG* ZOO_AUTOPURGE_* ZOO_MAX_CNXNS ZOO_MAX_CLIENT_CNXNS ZOO_HEAP_SIZE \
-        ZOO_4LW_COMMANDS_WHITELIST ZOO_ENABLE_ADMIN_SERVER ZOO_ADMIN_SERVER_* ZOO_HC_TIMEOUT \
-        ZOO_ENABLE_PROMETHEUS_METRICS ZOO_PROMETHEUS_* ZOO_RECONFIG_ENABLED ZOO_PRE_ALLOC_SIZE \
-        ZOO_LISTEN_ALLIPS_ENABLED ZOO_SNAPCOUNT ZOO_FIPS_MODE ZOO_ENABLE_AUTH ZOO_CLIENT_* \
-        ZOO_SERVER_USERS ZOO_SERVER_PASSWORDS* ZOO_TLS_CLIENT_* ZOO_TLS_PORT_NUMBER \
-        ZOO_ENABLE_QUORUM_AUTH=no",
+    others: &[
+        "ZOO_LOG*", "ZOO_AUTOPURGE_*", "ZOO_MAX_CNXNS", "ZOO_MAX_CLIENT_CNXNS", "ZOO_HEAP_SIZE",
+        "ZOO_4LW_COMMANDS_WHITELIST", "ZOO_ENABLE_ADMIN_SERVER", "ZOO_ADMIN_SERVER_*",
+        "ZOO_HC_TIMEOUT", "ZOO_ENABLE_PROMETHEUS_METRICS", "ZOO_PROMETHEUS_*",
+        "ZOO_RECONFIG_ENABLED", "ZOO_PRE_ALLOC_SIZE", "ZOO_LISTEN_ALLIPS_ENABLED", "ZOO_SNAPCOUNT",
+        "ZOO_FIPS_MODE", "ZOO_ENABLE_AUTH", "ZOO_CLIENT_*", "ZOO_SERVER_USERS",
+        "ZOO_SERVER_PASSWORDS*", "ZOO_TLS_CLIENT_*", "ZOO_TLS_PORT_NUMBER",
+        "ZOO_ENABLE_QUORUM_AUTH=no",
+    ],
 };
+#[rustfmt::skip]
 const CONFLUENT: Script = Script {
     file: None,
     template: "clientPort=${ZOOKEEPER_CLIENT_PORT}
@@ -74,9 +82,12 @@ const CONFLUENT: Script = Script {
     id: "ZOOKEEPER_SERVER_ID",
     list: "ZOOKEEPER_SERVERS",
     separators: &[';'],
-    others: "ZOOKEEPER_LOG4J_* ZOOKEEPER_TOOLS_* ZOOKEEPER_AUTOPURGE_* ZOOKEEPER_ADMIN_* \
-        ZOOKEEPER_MAX_CLIENT_CNXNS ZOOKEEPER_4LW_* ZOOKEEPER_JMX_* ZOOKEEPER_AUTH_PROVIDER_* \
-        ZOOKEEPER_QUORUM_LISTEN_ON_ALL_IPS ZOOKEEPER_PEER_PORT ZOOKEEPER_LEADER_PORT",
+    others: &[
+        "ZOOKEEPER_LOG4J_*", "ZOOKEEPER_TOOLS_*", "ZOOKEEPER_AUTOPURGE_*", "ZOOKEEPER_ADMIN_*",
+        "ZOOKEEPER_MAX_CLIENT_CNXNS", "ZOOKEEPER_4LW_*", "ZOOKEEPER_JMX_*",
+        "ZOOKEEPER_AUTH_PROVIDER_*", "ZOOKEEPER_QUORUM_LISTEN_ON_ALL_IPS", "ZOOKEEPER_PEER_PORT",
+        "ZOOKEEPER_LEADER_PORT",
+    ],
 };
 
 pub(super) fn start(

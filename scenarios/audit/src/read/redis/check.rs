@@ -74,7 +74,7 @@ fn node<'a>(
         port: address.port,
         master,
         slots: nodes::slots(at, &ranges, notes)?,
-        flags: String::new(),
+        flags: Vec::new(),
     };
     Ok((id, node))
 }

@@ -6,15 +6,17 @@ use super::source::{Monitor, Peer, Source, Upstream};
 use super::{SENTINEL_PORT, SERVER_PORT, access};
 use crate::deployment::{Address, Kind, Supports};
 use crate::read::layers::Origin;
-use crate::read::line::{Line, is_among};
+use crate::read::line::Line;
 use crate::read::notes::Notes;
 use crate::read::options::{self, canonical};
 use crate::read::sections::Section;
 use crate::read::{PROCESSES_MAX, address, too_large};
 
 /// A file without any of these can be a part of the configuration of any server.
-const IDENTIFYING: &str =
-    "port tls-port bind replicaof replica-announce-ip cluster-enabled sentinel";
+#[rustfmt::skip]
+const IDENTIFYING: &[&str] = &[
+    "port", "tls-port", "bind", "replicaof", "replica-announce-ip", "cluster-enabled", "sentinel",
+];
 
 pub(super) struct Directive<'a> {
     pub(super) at: Line<'a>,
@@ -36,7 +38,10 @@ impl<'a> Directive<'a> {
 
 pub(super) fn is_fragment(section: &Section<'_>) -> bool {
     section.host.is_none()
-        && !section.lines.iter().any(|line| is_among(&canonical(line.first_word()), IDENTIFYING))
+        && !section
+            .lines
+            .iter()
+            .any(|line| IDENTIFYING.contains(&canonical(line.first_word()).as_str()))
 }
 
 /// Whether a directive that the section lacks is unset. The lines of a given file follow `include`.
@@ -208,8 +213,9 @@ fn read_sentinel<'a>(source: &mut Source<'a>, directive: &Directive<'a>) -> Resu
     if name == "myid" {
         source.id = subject;
     }
-    let is_peer = is_among(name, "known-replica known-sentinel");
-    let is_of_master = is_among(name, "rename-command auth-pass auth-user config-epoch");
+    let is_peer = matches!(name, "known-replica" | "known-sentinel");
+    let is_of_master =
+        matches!(name, "rename-command" | "auth-pass" | "auth-user" | "config-epoch");
     if !is_peer && !is_of_master && !options::is_of_sentinel(name) {
         return Ok(());
     }

@@ -8,7 +8,7 @@ use partitura::Problem;
 use super::source::Source;
 use crate::deployment::Address;
 use crate::read::layers::Origin;
-use crate::read::line::{Line, is_among, is_hex, unquoted};
+use crate::read::line::{Line, is_hex, unquoted};
 use crate::read::notes::Notes;
 use crate::read::options::canonical;
 use crate::read::sections::Section;
@@ -33,7 +33,7 @@ pub(super) struct Node<'a> {
     /// The id of the master, for a replica.
     pub(super) master: Option<&'a str>,
     pub(super) slots: Vec<RangeInclusive<u16>>,
-    pub(super) flags: String,
+    pub(super) flags: Vec<String>,
 }
 
 impl Table<'_> {
@@ -51,7 +51,7 @@ impl Table<'_> {
 
 impl Node<'_> {
     pub(super) fn has(&self, flag: &str) -> bool {
-        is_among(flag, &self.flags)
+        self.flags.iter().any(|own| own == flag)
     }
 
     pub(super) fn is_down(&self) -> bool {
@@ -117,12 +117,12 @@ fn node<'a>(at: Line<'a>, notes: &mut Notes) -> Result<Node<'a>, Problem> {
         .and_then(|client| client.rsplit_once(':'))
         .ok_or_else(|| at.invalid("an address must be `HOST:PORT`"))?;
     let tls_port = endpoint.split(',').find_map(|field| field.strip_prefix("tls-port="));
-    let flags = canonical(flags).replace(',', " ");
+    let flags: Vec<String> = canonical(flags).split_terminator(',').map(str::to_owned).collect();
     Ok(Node {
         at,
         host: if host.is_empty() { None } else { Some(address::host(at, host)?) },
         port: address::port(at, if port == "0" { tls_port.unwrap_or(port) } else { port })?,
-        master: is_among("replica", &flags).then_some(*master),
+        master: flags.iter().any(|flag| flag == "replica").then_some(*master),
         slots: slots(at, ranges, notes)?,
         flags,
     })

@@ -10,14 +10,15 @@ use crate::deployment::{Address, Kind};
 use crate::read::address;
 use crate::read::format::is_redis_directive;
 use crate::read::layers::Origin;
-use crate::read::line::{Line, is_among};
+use crate::read::line::Line;
 use crate::read::notes::Notes;
 use crate::read::options::{self, canonical};
 use crate::read::sections::Section;
 
 /// The last field that every version prints for a master, a replica and a Sentinel.
 const LAST_FIELDS: [&str; 3] = ["parallel-syncs", "replica-repl-offset", "voted-leader-epoch"];
-const TRAILING_FIELDS: &str = "replica-announced notification-script client-reconfig-script";
+const TRAILING_FIELDS: &[&str] =
+    &["replica-announced", "notification-script", "client-reconfig-script"];
 /// A reply with more options than a pattern such as `cluster*` selects is that to `CONFIG GET *`.
 const SELECTED_MAX: usize = 36;
 /// Options that every version has.
@@ -102,7 +103,7 @@ fn records<'a>(section: &Section<'a>) -> Result<Vec<Record<'a>>, Problem> {
     let mut names: BTreeSet<&str> = BTreeSet::new();
     for pair in section.lines.chunks(2) {
         let &[name, value] = pair else { return Err(pair[0].truncated("a name has no value")) };
-        let is_past_end = record.is_whole_instance() && !is_among(name.text, TRAILING_FIELDS);
+        let is_past_end = record.is_whole_instance() && !TRAILING_FIELDS.contains(&name.text);
         if name.text == "name" || is_past_end || names.contains(name.text) {
             records.push(std::mem::take(&mut record));
             names.clear();
@@ -123,15 +124,16 @@ fn read_instance<'a>(
         return Err(record.end.truncated("the last fields of an instance are missing"));
     }
     let name = record.require("name")?;
-    let flags = canonical(record.require("flags")?.text).replace(',', " ");
+    let flags = canonical(record.require("flags")?.text);
+    let flags: Vec<&str> = flags.split([',', ' ']).collect();
     let mut peer = Peer::new(record.address("ip", "port")?);
     peer.id = record.get("runid").map(|id| id.text).filter(|id| !id.is_empty());
-    peer.is_down = is_among("s_down", &flags) || is_among("o_down", &flags);
-    if is_among("sentinel", &flags) {
+    peer.is_down = flags.contains(&"s_down") || flags.contains(&"o_down");
+    if flags.contains(&"sentinel") {
         if peer.address.port != 0 {
             source.sentinels.push(peer);
         }
-    } else if is_among("replica", &flags) {
+    } else if flags.contains(&"replica") {
         // Until a replica has answered, its master is `?` and its priority the default.
         if record.require("master-host")?.text != "?" {
             peer.master = Some(record.address("master-host", "master-port")?);

@@ -62,7 +62,9 @@ impl ExpectedValue {
         let accepted: Vec<String> = values.iter().map(text).collect();
         let states = draft.entry.roles.iter().copied().chain([UP, DOWN]);
         let is_unknown = |state: &&String| states.clone().all(|known| known != *state);
-        if let Some(unknown) = accepted.iter().find(is_unknown).filter(|_| name == STATE) {
+        if name == STATE
+            && let Some(unknown) = accepted.iter().find(is_unknown)
+        {
             return Err(Complaint::unknown(path, "state of a node", unknown, states));
         }
         Ok(Self { node, name: name.to_owned(), accepted })

@@ -14,7 +14,8 @@ pub(super) fn of(report: &HistoryReport, workload: Workload, is_model_given: boo
     if report.verdict == Verdict::Legal {
         return unjudged_keys(report).into_iter().chain(unjudged_loss(report)).collect();
     }
-    let mut hints = Vec::from_iter(other_option(report).filter(|_| workload != Workload::Mutex));
+    let option = if workload == Workload::Mutex { None } else { other_option(report) };
+    let mut hints = Vec::from_iter(option);
     if report.verdict == Verdict::Illegal && is_model_given {
         hints.extend(
             other_model(&report.history, workload).map(|model| {

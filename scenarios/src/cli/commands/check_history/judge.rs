@@ -155,7 +155,7 @@ impl Case<'_> {
         let limit = self.arguments.budget.max(self.start.elapsed() + FINDING_TIME_MIN);
         let steps = FINDING_STEPS + FINDING_STEPS_EACH * operations;
         let finding = check.finding_while(steps, &mut || self.start.elapsed() < limit);
-        let finding = finding.filter(|_| verdict == Verdict::Illegal);
+        let finding = if verdict == Verdict::Illegal { finding } else { None };
         let mut others = Vec::new();
         for (at, origin) in origins.of(finding.as_ref().map_or(&[], |finding| &finding.minimal)) {
             remarks.lines.insert(at, origin.line);

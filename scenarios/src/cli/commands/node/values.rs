@@ -68,7 +68,7 @@ fn decimal(word: &str, decimals: usize) -> Option<u64> {
     let (whole, fraction) = word.split_once('.').unwrap_or((word, ""));
     let has_digit = word.contains(|c: char| c.is_ascii_digit());
     let digits = format!("{whole}{fraction:0<decimals$}");
-    digits.parse().ok().filter(|_| has_digit && fraction.len() <= decimals)
+    if has_digit && fraction.len() <= decimals { digits.parse().ok() } else { None }
 }
 
 /// Reads requests per second. Returns those in 1,000 seconds.

@@ -15,16 +15,24 @@ use crate::read::launch::store::cleaned;
 use crate::read::line::{is_digits, is_listed, shown};
 use crate::read::paths::{ending, file_name};
 
-const READ: &str = "image build command entrypoint environment env_file working_dir volumes tmpfs \
-    configs networks network_mode links ports extra_hosts container_name hostname profiles deploy \
-    scale extends";
+#[rustfmt::skip]
+const READ: &[&str] = &[
+    "image", "build", "command", "entrypoint", "environment", "env_file", "working_dir", "volumes",
+    "tmpfs", "configs", "networks", "network_mode", "links", "ports", "extra_hosts",
+    "container_name", "hostname", "profiles", "deploy", "scale", "extends",
+];
 /// These change neither a setting nor a connection between servers.
-const HARMLESS: &str = "x-* restart depends_on healthcheck label* annotations logging log_* expose \
-    user group_add init tty stdin_open ulimits sysctls cap_* security_opt privileged platform \
-    pull_* secrets stop_* mem* cpu* shm_size pids_limit oom_* domainname mac_address dns* attach \
-    develop userns_mode";
+#[rustfmt::skip]
+const HARMLESS: &[&str] = &[
+    "x-*", "restart", "depends_on", "healthcheck", "label*", "annotations", "logging", "log_*",
+    "expose", "user", "group_add", "init", "tty", "stdin_open", "ulimits", "sysctls", "cap_*",
+    "security_opt", "privileged", "platform", "pull_*", "secrets", "stop_*", "mem*", "cpu*",
+    "shm_size", "pids_limit", "oom_*", "domainname", "mac_address", "dns*", "attach", "develop",
+    "userns_mode",
+];
 /// The programs with which a helper usually writes files.
-const WRITERS: &str = "sh bash ash dash sed cp mv tee envsubst awk perl";
+const WRITERS: &[&str] =
+    &["sh", "bash", "ash", "dash", "sed", "cp", "mv", "tee", "envsubst", "awk", "perl"];
 const SHARED_FILE: &str = "Several Sentinels mount the same sentinel.conf, so they cannot each \
     keep their own id and state in it.";
 
@@ -33,7 +41,9 @@ impl Service<'_> {
         for (key, value) in &self.node.entries {
             let text = value.at.text.as_str();
             let is_known = match key.as_str() {
-                "network_mode" => text.is_empty() || is_listed(text, "host bridge none service:*"),
+                "network_mode" => {
+                    text.is_empty() || is_listed(text, &["host", "bridge", "none", "service:*"])
+                }
                 "deploy" => value.text("mode").is_none_or(|mode| mode.text == "replicated"),
                 "read_only" => text == "false",
                 other => is_listed(other, READ) || is_listed(other, HARMLESS),
@@ -88,17 +98,19 @@ impl Project {
         for (index, container) in self.containers.iter().enumerate() {
             // Elsewhere, each machine can have its own copy of a volume.
             let is_local = container.is_on_bridge || container.is_on_host_network;
-            for stored in container.stored.iter().filter(|_| is_local) {
-                if *writers.entry(&stored.path).or_insert(index) == index {
-                    continue;
+            if is_local {
+                for stored in &container.stored {
+                    if *writers.entry(&stored.path).or_insert(index) == index {
+                        continue;
+                    }
+                    // Since Redis 6.2, Sentinel fails to replace such a file, and goes on.
+                    if !stored.is_single_file {
+                        let what =
+                            "several servers write the same sentinel.conf or data in this volume";
+                        return Err(stored.at.problem(what, "give each a folder of its own"));
+                    }
+                    warnings.insert(SHARED_FILE.to_owned());
                 }
-                // Since Redis 6.2, Sentinel fails to replace such a file, and goes on.
-                if !stored.is_single_file {
-                    let what =
-                        "several servers write the same sentinel.conf or data in this volume";
-                    return Err(stored.at.problem(what, "give each a folder of its own"));
-                }
-                warnings.insert(SHARED_FILE.to_owned());
             }
             self.check_pinned(container)?;
             for draft in &container.drafts {

@@ -25,7 +25,7 @@ use super::yaml::Node;
 use crate::deployment::Version;
 use crate::read::files::Input;
 use crate::read::format::mentions_product;
-use crate::read::line::{is_among, shown};
+use crate::read::line::shown;
 use crate::read::paths::{file_name, folder};
 use crate::read::skipped::Reason;
 use crate::read::{PROCESSES_MAX, address, too_large};
@@ -85,7 +85,8 @@ pub(super) fn merge(base: &mut Node, other: Node) {
             base.entries.remove(&key);
             continue;
         }
-        let is_replaced = value.replaces || value.is_scalar || is_among(&key, "command entrypoint");
+        let is_replaced =
+            value.replaces || value.is_scalar || matches!(key.as_str(), "command" | "entrypoint");
         let is_environment = key == "environment";
         let own = base.entries.entry(key).or_default();
         if is_environment {
@@ -171,7 +172,7 @@ impl Project {
             }
             if input.skipped == Some(Reason::Script) {
                 scripts.push(Snippet::whole(input));
-            } else if is_among(file_name(&input.path), "Makefile makefile GNUmakefile") {
+            } else if matches!(file_name(&input.path), "Makefile" | "makefile" | "GNUmakefile") {
                 let recipes = statements(&Snippet::whole(input).lines());
                 scripts.extend(recipes.into_iter().filter(|recipe| creates(&recipe.text)));
             }

@@ -10,7 +10,6 @@ use crate::read::address::{self, LOOPBACK, is_loopback, is_wildcard, valid_host}
 use crate::read::format::Format;
 use crate::read::launch::snippet::Snippet;
 use crate::read::launch::{Draft, Launches};
-use crate::read::line::is_among;
 use crate::read::options::canonical;
 use crate::read::{connected, only};
 
@@ -42,7 +41,7 @@ fn references(draft: &Draft) -> Vec<String> {
             hosts.extend(master_position(&words).map(|position| words[position]));
         } else if line.text.starts_with("server.") || line.text.starts_with("initial-cluster=") {
             let named = pieces(&line.text).filter_map(|piece| piece.strip_suffix(':'));
-            hosts.extend(named.filter(|host| !is_among(host, "http https")));
+            hosts.extend(named.filter(|host| !matches!(*host, "http" | "https")));
         }
     }
     hosts.into_iter().filter_map(valid_host).filter(|host| !is_wildcard(host)).collect()

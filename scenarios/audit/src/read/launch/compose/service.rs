@@ -13,7 +13,7 @@ use crate::read::launch::machine::{COPY_OUT, Machine};
 use crate::read::launch::snippet::Snippet;
 use crate::read::launch::variables::{COMPOSE_SEPARATORS, Variables};
 use crate::read::launch::yaml::Node;
-use crate::read::line::{is_among, shown};
+use crate::read::line::shown;
 use crate::read::paths::file_name;
 
 /// What the names of clients and tools end with, or have between dashes.
@@ -74,8 +74,8 @@ impl Service<'_> {
         } else {
             [start.entrypoint, start.command].concat()
         };
-        let is_idle =
-            matches!(command.as_slice(), [only] if is_among(file_name(&only.text), "sh bash ash"));
+        let is_shell = |path: &str| matches!(file_name(path), "sh" | "bash" | "ash");
+        let is_idle = matches!(command.as_slice(), [only] if is_shell(&only.text));
         if !is_idle {
             machine.execute(&command, Vec::new())?;
             self.check_outcome(machine, &start.image)?;
