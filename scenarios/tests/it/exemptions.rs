@@ -105,6 +105,27 @@ fn the_violation_of_a_mutant_is_no_known_limit() {
     }
 }
 
+/// Each run has the faults of a known limit, but in an order that lacks its cause.
+#[test]
+fn the_symptom_of_a_known_limit_fails_without_its_cause() {
+    let folder = Folder::new("exemptions-symptoms");
+    let replaced = "failed-master-replaced";
+    for (file, variant, mutant, invariant) in [
+        ("sentinel-misses-a-failover", "@informed", "ignore-relayed-config", replaced),
+        ("sentinel-counted-twice", "@one-at-a-time", "keep-old-address", replaced),
+        ("sentinel-wiped-voter-splits-the-epoch", "@wiped-before", "vote-again", replaced),
+        ("cluster-ping-is-lost", "@all-answered", "silent-new-link", "members-rejoin"),
+        ("cluster-replaced-after-its-win", "", "update-without-slots", "views-converge"),
+    ] {
+        let run = read(&format!("tests/testdata/regressions/{file}.json"));
+        folder.file("s.json", &run.to_string());
+        let words = format!("s.json{variant} --no-files --format json");
+        assert_result(&folder, &format!("{words} --set expect.exemptions=false"), 0, invariant);
+        let violated = format!("`{invariant}` was violated");
+        assert_result(&folder, &format!("{words} --mutant {mutant}"), 1, &violated);
+    }
+}
+
 #[test]
 fn an_overruled_promotion_is_no_excuse_once_a_replica_may_be_promoted() {
     let folder = Folder::new("exemptions-overruled");

@@ -55,6 +55,8 @@ pub(super) const DEMOTE_EMPTY_MASTER: Mutant = Mutant("demote-empty-master");
 pub(super) const UNVERIFIED_KEYS: Mutant = Mutant("unverified-keys");
 pub(super) const IGNORE_BAN: Mutant = Mutant("ignore-ban");
 pub(super) const REPLICA_SERVES_READS: Mutant = Mutant("replica-serves-reads");
+pub(super) const SILENT_NEW_LINK: Mutant = Mutant("silent-new-link");
+pub(super) const UPDATE_WITHOUT_SLOTS: Mutant = Mutant("update-without-slots");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
@@ -261,5 +263,15 @@ pub const ALL: &[MutantInfo] = &[
         REPLICA_SERVES_READS,
         "a replica serves reads without READONLY",
         &["replies-follow-tables"],
+    ),
+    bug(
+        SILENT_NEW_LINK,
+        "a node does not repeat an unanswered ping on a new connection",
+        &["members-rejoin"],
+    ),
+    bug(
+        UPDATE_WITHOUT_SLOTS,
+        "a node takes the epoch of an UPDATE, but not its slots",
+        &["views-converge", "tables-follow-messages"],
     ),
 ];

@@ -121,7 +121,9 @@ impl Sentinel {
     ) {
         if let Some(peer) = self.peer_mut(from) {
             (peer.says_down, peer.answered_at) = (is_down, Some(now));
-            if let Some((leader, epoch)) = vote.filter(|_| vote != peer.vote) {
+            if let Some((leader, epoch)) = vote
+                && vote != peer.vote
+            {
                 out.emit(Fact::Sentinel(SentinelEvent::VoteReply { from, leader, epoch }));
             }
             // A reply without a vote withdraws none (`sentinelReceiveIsMasterDownReply`).
@@ -148,7 +150,10 @@ impl Sentinel {
         if is_mine && silent > ANSWER_VALIDITY && left > ANSWER_VALIDITY.as_nanos() {
             out.explain(|| Obstacle::StillWaiting.meaning(cx.config()));
         }
-        let vote = candidate.filter(|_| is_mine).and_then(|it| self.vote(cx, epoch, it, out));
+        let vote = match candidate {
+            Some(candidate) if is_mine => self.vote(cx, epoch, candidate, out),
+            _ => None,
+        };
         Reply::MasterDown { is_down, vote }
     }
 
@@ -192,7 +197,7 @@ impl Sentinel {
         let epoch = self.current_epoch;
         assert!(self.failover.epoch <= epoch, "the current epoch never decreases");
         let mut count: VecMap<NodeId, u32> = VecMap::new();
-        let duplicate = self.sentinels.first().filter(|_| cx.mutant(COUNT_TWICE));
+        let duplicate = if cx.mutant(COUNT_TWICE) { self.sentinels.first() } else { None };
         for (leader, of) in self.sentinels.iter().chain(duplicate).filter_map(|peer| peer.vote) {
             *count.entry(leader).or_default() += u32::from(of == epoch);
         }

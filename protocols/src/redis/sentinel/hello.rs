@@ -6,7 +6,7 @@
 use sim_engine::NodeId;
 
 use super::instance::{Monitored, about};
-use super::mutants::{ACCEPT_OLD_CONFIG, FORGET_OLD_MASTER, IGNORE_SENTINELS};
+use super::mutants::{ACCEPT_OLD_CONFIG, FORGET_OLD_MASTER, IGNORE_SENTINELS, KEEP_OLD_ADDRESS};
 use super::{Peer, Replica, Sentinel};
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
@@ -18,8 +18,10 @@ use crate::redis::{Cx, Out};
 impl Sentinel {
     /// The master that this Sentinel announces: the promoted replica as soon as it is a master.
     pub fn current_master(&self) -> NodeId {
-        let announced = self.failover.promoted.filter(|_| self.failover.is_announced);
-        announced.unwrap_or(self.master.node)
+        match self.failover.promoted {
+            Some(promoted) if self.failover.is_announced => promoted,
+            _ => self.master.node,
+        }
     }
 
     pub(super) fn hello(&self, cx: &Cx<'_>) -> Hello {
@@ -86,6 +88,9 @@ impl Sentinel {
             peer.instance.link.close(out);
         }
         self.vanished += usize::from(has_moved && has_new_id);
+        if cx.mutant(KEEP_OLD_ADDRESS) && !has_new_id && has_moved {
+            self.vanished += 1;
+        }
         let instance = Monitored::new(node, address, SubjectKind::Sentinel, cx.local_now());
         out.emit(if is_unknown || has_new_id {
             about("+sentinel", instance.subject(self.master.node))

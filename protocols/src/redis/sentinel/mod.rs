@@ -64,7 +64,7 @@ use std::sync::Arc;
 use sim_engine::{Event, Instant, LinkId, NodeId};
 
 use self::link::number;
-use self::mutants::{ANY_ANSWER_AGREES, NAME_FIRST_MASTER};
+use self::mutants::{ANY_ANSWER_AGREES, IGNORE_RELAYED_CONFIG, NAME_FIRST_MASTER};
 use super::config::RedisConfig;
 use super::events::SentinelEvent;
 use super::facts::Fact;
@@ -188,6 +188,9 @@ impl Sentinel {
                 let now = cx.local_now();
                 if let Some(instance) = self.instance_mut(link.peer) {
                     instance.link.on_hello(now);
+                }
+                if cx.mutant(IGNORE_RELAYED_CONFIG) && hello.config_epoch > self.config_epoch {
+                    return;
                 }
                 self.on_hello(cx, &hello, out);
             }

@@ -78,6 +78,10 @@ pub(super) const IGNORE_REPLICAS: Mutant = Mutant("ignore-replicas");
 pub(super) const NAME_FIRST_MASTER: Mutant = Mutant("name-first-master");
 /// A Sentinel does not add the unknown sender of a hello message to its peers.
 pub(super) const IGNORE_SENTINELS: Mutant = Mutant("ignore-sentinels");
+/// A Sentinel adopts a configuration only from a direct message of another one.
+pub(super) const IGNORE_RELAYED_CONFIG: Mutant = Mutant("ignore-relayed-config");
+/// A Sentinel keeps the entry for the old address of another one with the same ID.
+pub(super) const KEEP_OLD_ADDRESS: Mutant = Mutant("keep-old-address");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
@@ -242,6 +246,16 @@ pub const ALL: &[MutantInfo] = &[
         IGNORE_SENTINELS,
         "a Sentinel does not discover other Sentinels from their hello messages",
         &["monitoring-resumes", "failed-master-replaced", "sentinels-agree"],
+    ),
+    bug(
+        IGNORE_RELAYED_CONFIG,
+        "a Sentinel adopts no configuration from a hello message that a server relays",
+        &["failed-master-replaced", "sentinels-agree"],
+    ),
+    bug(
+        KEEP_OLD_ADDRESS,
+        "a Sentinel counts another one twice after a change of its address alone",
+        &["failed-master-replaced"],
     ),
 ];
 

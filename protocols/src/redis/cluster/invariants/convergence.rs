@@ -9,7 +9,7 @@ use sim_engine::{
 
 use super::clocks::{Clocks, LATE_PINGS};
 use super::deletions::Deletions;
-use super::evidence::{NodeSet, packet};
+use super::evidence::{NodeSet, files, packet};
 use super::handovers::Handovers;
 use super::recovery::{Times, instability, suspension, views};
 use super::settling::{BORROWED_EPOCH, BorrowedEpochs, Condition};
@@ -63,8 +63,16 @@ pub(super) struct ViewsConverge {
     claims: Vec<Vec<(Slots, NodeSet)>>,
     /// The epochs in which each node has asked for votes.
     elections: Vec<Vec<u32>>,
+    /// The first `nodes.conf` of each node that has its present configuration epoch.
+    first_files: Vec<Epochs>,
     deletions: Deletions,
     handovers: Handovers,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Epochs {
+    config: u32,
+    current: u32,
 }
 
 impl ViewsConverge {
@@ -84,8 +92,9 @@ impl ViewsConverge {
         !recovery.is_up(owner) && is_on_disk && !has_arrived
     }
 
-    /// Returns `true` if a master has its epoch from votes, and knows the later epoch of a node
-    /// that is down with the slot on its disk. Only a packet of that node would correct it.
+    /// Returns `true` if a master has its epoch from votes, and has taken it when it knew the
+    /// later epoch of a node that is down with the slot on its disk. Only a packet of that node
+    /// would correct it.
     fn has_won_late(
         &self,
         master: NodeId,
@@ -97,7 +106,9 @@ impl ViewsConverge {
         let own = file.config_epoch(master);
         let later = file.config_epoch(owner);
         let elections = self.elections.get(master.index());
+        let at_win = self.first_files.get(master.index());
         own < later
+            && at_win.is_some_and(|epochs| later <= epochs.current)
             && is_lost_rival(owner, slot, later, recovery)
             && elections.is_some_and(|epochs| epochs.contains(&own))
     }
@@ -156,6 +167,13 @@ impl Condition for ViewsConverge {
     fn look(&mut self, look: &Step<'_>) {
         self.deletions.look(look);
         self.handovers.look(look);
+        for file in files(look) {
+            let first = slot(&mut self.first_files, look.node);
+            let config = file.config_epoch(look.node);
+            if first.config != config {
+                *first = Epochs { config, current: file.current_epoch };
+            }
+        }
         // A node can crash before it has saved a claim.
         if look.moment == Moment::Crash {
             for (_, receivers) in self.claims.iter_mut().flatten() {

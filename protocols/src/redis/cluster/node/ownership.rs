@@ -10,6 +10,7 @@ use crate::redis::cluster::layout::node_id;
 use crate::redis::cluster::mutants::{
     COLLIDE_WITH_REPLICA, DATA_AGE_RESET, DEMOTE_EMPTY_MASTER, DEMOTE_WITH_SLOTS, FOLLOW_ITSELF,
     KEEP_COLLISION, KEEP_LOST_KEYS, KEEP_OLD_LINK, KEEP_UNCLAIMED, LOST_KEYS_NOT_PROPAGATED,
+    UPDATE_WITHOUT_SLOTS,
 };
 use crate::redis::message::Message;
 use crate::redis::state::Entry;
@@ -78,6 +79,9 @@ impl Member {
         if owner != self.id && self.conf().knows(owner) && self.conf().config_epoch(owner) < epoch {
             self.edit(&Edit::Role(owner, None));
             self.edit(&Edit::ConfigEpoch(owner, epoch));
+            if cx.mutant(UPDATE_WITHOUT_SLOTS) {
+                return;
+            }
             self.adopt(cx, claim, out);
         }
     }

@@ -5,7 +5,7 @@ use sim_engine::{Duration, Instant, LinkId, NodeId};
 use super::gossip::wall_clock;
 use super::{Member, node_timeout};
 use crate::redis::cluster::facts::ClusterFact;
-use crate::redis::cluster::mutants::REDIAL_ENDS_SILENCE;
+use crate::redis::cluster::mutants::{REDIAL_ENDS_SILENCE, SILENT_NEW_LINK};
 use crate::redis::message::Message;
 use crate::redis::process::ProcessFact;
 use crate::redis::roles::Port;
@@ -120,6 +120,9 @@ impl Member {
             && let Some(own) = self.links.get_mut(&link.peer)
         {
             own.is_up = true;
+            if cx.mutant(SILENT_NEW_LINK) && self.pings.contains_key(&link.peer) {
+                return;
+            }
             self.ping(cx, link.peer, out);
         }
     }

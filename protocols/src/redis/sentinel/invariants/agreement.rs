@@ -70,7 +70,7 @@ impl SentinelsAgree {
         event: EventId,
         hello: &Hello,
     ) -> Result<(), Violation> {
-        let view = View { sentinel: look.node, master: hello.master, epoch: hello.config_epoch };
+        let view = View::of(hello);
         self.announced.insert(look.node, (view, event));
         let differs = |other: &View| other.epoch == view.epoch && other.master != view.master;
         let Some(&(other, earlier)) = self.announced.values().find(|(other, _)| differs(other))

@@ -4,7 +4,9 @@ use sim_engine::{
     Delivery, Duration, End, Instant, Invariant, Look, Meaning, NodeId, Reads, Recovery, Violation,
 };
 
+use super::demotions::Demotions;
 use super::ending::SLACK;
+use super::hellos::Hellos;
 use super::overlap::{Failovers, OVERLAP, View};
 use super::promotable::has_candidate;
 use super::reverted::Reverted;
@@ -52,6 +54,8 @@ pub struct FailedMasterReplaced {
     lacks_replica: bool,
     failovers: Failovers,
     reverted: Reverted,
+    demotions: Demotions,
+    hellos: Hellos,
     pongs: Pongs,
     /// When each leader last saw a promotion.
     promotions: VecMap<NodeId, Instant>,
@@ -67,11 +71,11 @@ impl FailedMasterReplaced {
     /// that have lost their disk and their address.
     fn is_outnumbered(&self, end: &End<'_, RedisNode>, sentinel: &Sentinel) -> bool {
         let node_list = end.node_list();
-        let is_replaced = |id: &NodeId| node_list.wipes(*id) > 0 && node_list.address(*id) > 0;
         let all = sentinels(node_list).count();
-        let replaced = sentinels(node_list).filter(is_replaced).count();
         let running = sentinels(node_list).filter(|id| end.memory(*id).is_some()).count();
-        let voters = sentinel.voters().min(all + replaced);
+        let entries = all + self.hellos.abandoned_entries(sentinel.id);
+        // A Sentinel that has never known the old identity has no such excuse.
+        let voters = entries.min(sentinel.voters());
         !self.has_reset && (majority(all)..majority(voters)).contains(&running)
     }
 
@@ -159,6 +163,8 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         self.failovers.note(delivery);
         self.reverted.delivered(delivery);
+        self.demotions.delivered(delivery);
+        self.hellos.note(delivery);
         self.pongs.note(delivery);
     }
 
@@ -168,6 +174,8 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         self.reverted.look(look);
+        self.hellos.look(look);
+        self.demotions.look(look, &self.hellos);
         for (_, fact) in look.facts() {
             self.failovers.record(look, fact);
             self.pongs.record(look, fact);
@@ -222,7 +230,8 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         let is_running = end.memory(sentinel.master().node).is_some();
         // After an overlap, each group of Sentinels makes the other's master a replica, and does
         // not vote on its replacement.
-        let views = View::all(end.node_list(), |node| end.memory(node));
+        let views: Vec<View> =
+            running().filter_map(|(node, _)| self.hellos.view_of(node)).collect();
         // The Sentinels of the other group can have crashed since.
         let is_demoted =
             server(end.memory(sentinel.master().node)).is_some_and(|own| own.master().is_some());
@@ -237,7 +246,9 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         }
         let is_hopeless = || current().any(|(_, it)| !has_candidate(end, it, &self.pongs));
         if is_demoted
-            && let Some(limit) = self.reverted.limit_of_demotion(sentinel.master().node)
+            && let Some(view) = self.hellos.view_of(sentinel.id)
+            && view.master == sentinel.master().node
+            && let Some(limit) = self.demotions.limit_of(view)
             && self.lacks_replica
             && overlap.is_none()
             && is_hopeless()

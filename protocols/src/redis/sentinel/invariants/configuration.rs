@@ -12,7 +12,6 @@ use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
-use crate::redis::invariants::server;
 use crate::redis::roles::RedisRole;
 use crate::redis::state::SubjectKind;
 use crate::vec_map::VecMap;
@@ -54,7 +53,7 @@ impl FactInvariant<RedisNode> for PromotedBeforeAnnounced {
             }
             // A crash can discard the fact of a promotion, and leave the rewritten configuration.
             _ => {
-                if server(look.memory(look.node)).is_some_and(|own| own.master().is_none()) {
+                if look.durable(look.node).replica_of == Some(None) {
                     self.promoted.insert(look.node);
                 }
                 Ok(false)

@@ -4,6 +4,7 @@ use sim_engine::{
     EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation,
 };
 
+use super::reverted::{Assignment, assignment};
 use super::{emitter, stepped};
 use crate::kit::{Checked, FactInvariant};
 use crate::redis::RedisNode;
@@ -13,7 +14,6 @@ use crate::redis::facts::Fact;
 use crate::redis::invariants::{has_waited, own_config};
 use crate::redis::message::Message;
 use crate::redis::roles::RedisRole;
-use crate::redis::state::Command;
 use crate::vec_map::VecMap;
 
 /// Replicas that synchronize may be unable to answer reads, so their number is limited.
@@ -54,10 +54,7 @@ pub(super) struct SyncsSent {
 }
 
 fn assigns_master(message: &Message) -> bool {
-    let Message::Command { command: Command::Transaction(parts), .. } = message else {
-        return false;
-    };
-    matches!(parts.first(), Some(Command::ReplicaOf(Some(_))))
+    matches!(assignment(message), Some(Assignment::ReplicaOf(_)))
 }
 
 impl Invariant<RedisNode> for SyncsSent {

@@ -3,10 +3,12 @@
 mod agreement;
 mod availability;
 mod configuration;
+mod demotions;
 mod election;
 mod ending;
 mod failover;
 mod forgotten;
+mod hellos;
 mod monitoring;
 mod odown;
 mod opinions;

@@ -12,7 +12,7 @@ use crate::redis::facts::Fact;
 use crate::redis::message::Message;
 use crate::redis::roles::{RedisRole, sentinels};
 use crate::redis::sentinel::start::first_master;
-use crate::redis::state::Command;
+use crate::redis::state::{Command, Hello};
 use crate::vec_map::VecMap;
 
 pub(super) const OVERLAP: &str = "overlapping failovers leave two masters in one epoch (Redis, \
@@ -24,6 +24,16 @@ const FORCED: &str = "a failover by command needs no votes, so two can have one 
 const RESET: &str = "SENTINEL RESET during a failover keeps the new epoch with the old master \
                      (Redis, sentinel.c, sentinelResetMaster)";
 
+/// Returns a hello message, whether its Sentinel publishes it or a server relays it.
+pub(super) fn hello_in(message: &Message) -> Option<&Hello> {
+    match message {
+        Message::Hello(hello) | Message::Command { command: Command::Publish(hello), .. } => {
+            Some(hello)
+        }
+        _ => None,
+    }
+}
+
 /// The configuration that a Sentinel announces.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct View {
@@ -33,6 +43,10 @@ pub(super) struct View {
 }
 
 impl View {
+    pub(super) const fn of(hello: &Hello) -> Self {
+        Self { sentinel: hello.sentinel, master: hello.master, epoch: hello.config_epoch }
+    }
+
     /// Returns the views of all Sentinels that run.
     pub(super) fn all<'a>(
         node_list: &NodeList<RedisRole>,
@@ -98,11 +112,7 @@ impl Failovers {
     /// finished. That leader adopts the new epoch, but does not switch: the old master is still its
     /// address (`sentinelProcessHelloMessage` in `sentinel.c`).
     pub(super) fn note(&mut self, delivery: &Delivery<'_, RedisNode>) {
-        let (Message::Hello(hello) | Message::Command { command: Command::Publish(hello), .. }) =
-            delivery.message
-        else {
-            return;
-        };
+        let Some(hello) = hello_in(delivery.message) else { return };
         let Some(leader) = sentinel(delivery.memory(delivery.to)) else { return };
         let choice = leader.current_master();
         let is_restored = hello.master == leader.master().node && hello.master != choice;

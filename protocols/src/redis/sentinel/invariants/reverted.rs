@@ -1,10 +1,9 @@
-//! The promoted servers that have become replicas again.
+//! The promoted servers that have restarted as replicas.
 
 use std::collections::BTreeMap;
 
 use sim_engine::{Delivery, Instant, Look, Moment, NodeId, Reads};
 
-use super::overlap::View;
 use crate::redis::RedisNode;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::server;
@@ -15,10 +14,6 @@ const REVERTED: &str = "a promoted server restarts as a replica if its CONFIG RE
                         (Redis, sentinel.c, sentinelSendSlaveOf)";
 const LOST: &str = "a promoted server restarts as a replica if its disk has lost the rewritten \
                     configuration (Redis, sentinel.c, sentinelSendSlaveOf)";
-const OVERRULED: &str = "the leader of an earlier failover can make a promoted server a replica \
-                         again (Redis, sentinel.c, sentinelFailoverDetectEnd)";
-const UNAWARE: &str = "a Sentinel that has missed a failover can make the new master a replica \
-                       again (Redis, sentinel.c, sentinelRefreshInstanceInfo)";
 
 /// A Sentinel ignores the reply to `CONFIG REWRITE`, and never repeats a promotion. It considers a
 /// master that reports the role of a replica down only 20 s later than a silent one. The replicas
@@ -29,16 +24,6 @@ pub(super) struct Reverted {
     promoted: BTreeMap<NodeId, Promotion>,
     /// Those of them that a fault of the disk has let start as replicas since, and the limit.
     restarted: BTreeMap<NodeId, &'static str>,
-    /// The last promotion by each Sentinel.
-    choices: BTreeMap<NodeId, Choice>,
-    /// The promoted servers that were then told to follow an earlier master, and the limit.
-    overruled: BTreeMap<NodeId, &'static str>,
-}
-
-#[derive(Clone, Copy, Debug)]
-struct Choice {
-    server: NodeId,
-    at: Instant,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -63,42 +48,32 @@ impl Promotion {
     }
 }
 
-/// Returns `true` if the sender still announces `master`, and another Sentinel announces the
-/// receiver in a later epoch.
-fn has_missed_failover(delivery: &Delivery<'_, RedisNode>, master: NodeId) -> bool {
-    let views = View::all(delivery.node_list(), |node| delivery.memory(node));
-    let Some(own) = views.iter().find(|view| view.sentinel == delivery.from) else { return false };
-    let is_later = |view: &View| view.master == delivery.to && view.epoch > own.epoch;
-    own.master == master && views.iter().any(is_later)
+/// The role that a Sentinel gives a server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Assignment {
+    Master,
+    ReplicaOf(NodeId),
+}
+
+/// Returns the role in a Sentinel's `REPLICAOF`.
+pub(super) fn assignment(message: &Message) -> Option<Assignment> {
+    let Message::Command { command: Command::Transaction(parts), .. } = message else {
+        return None;
+    };
+    let [Command::ReplicaOf(master), ..] = &parts[..] else { return None };
+    Some(master.map_or(Assignment::Master, Assignment::ReplicaOf))
 }
 
 impl Reverted {
     pub(super) const READS: Reads = Reads::FACTS.and(Reads::INCARNATIONS);
 
     pub(super) fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
-        let Message::Command { command: Command::Transaction(parts), .. } = delivery.message else {
-            return;
-        };
-        let [Command::ReplicaOf(master), ..] = &parts[..] else { return };
+        let Some(assignment) = assignment(delivery.message) else { return };
         let server = delivery.to;
-        let last_promotion = self.promoted.get(&server).copied();
         self.forget(server);
-        self.overruled.remove(&server);
-
-        let Some(master) = master else {
+        if assignment == Assignment::Master {
             let wipes = delivery.node_list().wipes(server);
             self.promoted.insert(server, Promotion { at: delivery.at, wipes });
-            self.choices.insert(delivery.from, Choice { server, at: delivery.at });
-            return;
-        };
-        let Some(promotion) = last_promotion else { return };
-        if let Some(choice) = self.choices.get(&delivery.from)
-            && choice.server == *master
-            && choice.at < promotion.at
-        {
-            self.overruled.insert(server, OVERRULED);
-        } else if has_missed_failover(delivery, *master) {
-            self.overruled.insert(server, UNAWARE);
         }
     }
 
@@ -116,7 +91,6 @@ impl Reverted {
                 Fact::Demoted { .. } | Fact::ReplicaOf { .. } => self.forget(look.node),
                 Fact::Promoted { .. } => {
                     self.restarted.remove(&look.node);
-                    self.overruled.remove(&look.node);
                 }
                 _ => {}
             }
@@ -126,11 +100,6 @@ impl Reverted {
     /// The known limit by which a promoted server is a replica again.
     pub(super) fn limit_of(&self, server: NodeId) -> Option<&'static str> {
         self.restarted.get(&server).copied()
-    }
-
-    /// The known limit by which a Sentinel has undone the promotion of the server.
-    pub(super) fn limit_of_demotion(&self, server: NodeId) -> Option<&'static str> {
-        self.overruled.get(&server).copied()
     }
 
     fn forget(&mut self, server: NodeId) {

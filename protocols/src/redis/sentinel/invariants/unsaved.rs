@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Look, NodeId};
+use sim_engine::{Instant, Look, NodeId};
 
 use crate::kit::quorum::majority;
 use crate::redis::RedisNode;
@@ -30,14 +30,27 @@ pub(super) struct Unsaved {
     dropped: BTreeMap<NodeId, BTreeSet<NodeId>>,
     /// The latest epoch in which another Sentinel has voted for each one.
     supported: BTreeMap<NodeId, u64>,
+    /// The last start of each Sentinel.
+    starts: BTreeMap<NodeId, Start>,
+    /// The start after which each Sentinel has first voted in an epoch.
+    voted: BTreeMap<(NodeId, u64), Start>,
     /// The epochs whose election one of the limits has affected, and that limit.
     votes: BTreeMap<u64, &'static str>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Start {
+    at: Instant,
+    /// The wipes of the disk before it.
+    wipes: u32,
 }
 
 impl Unsaved {
     pub(super) fn note(&mut self, fact: &Fact, look: &Look<'_, RedisNode>) {
         match fact {
             Fact::Sentinel(SentinelEvent::Monitor { .. }) => {
+                let wipes = look.node_list().wipes(look.node);
+                self.starts.insert(look.node, Start { at: look.at, wipes });
                 if look.node_list().had_disk_error(look.node) {
                     self.restarted.insert(look.node);
                 }
@@ -64,18 +77,43 @@ impl Unsaved {
             {
                 self.votes.insert(*epoch, LATER_VOTES);
             }
+            Fact::Sentinel(SentinelEvent::ElectedLeader { epoch, is_forced: false, .. }) => {
+                if let Some(limit) = self.limit_of_lost_peers(look) {
+                    self.votes.insert(*epoch, limit);
+                }
+            }
             Fact::Sentinel(SentinelEvent::VoteForLeader { leader, epoch, .. }) => {
                 if *leader != look.node {
                     let latest = self.supported.entry(*leader).or_default();
                     *latest = (*latest).max(*epoch);
                 }
-                if look.node_list().wipes(look.node) > 0 {
-                    self.votes.insert(*epoch, WIPED);
-                } else if self.has(look.node) {
-                    self.votes.insert(*epoch, UNSAVED);
-                }
+                self.note_vote(look.node, *epoch);
             }
             _ => {}
+        }
+    }
+
+    /// Notes a second vote in an epoch, if a fault of the disk has taken the first one.
+    fn note_vote(&mut self, voter: NodeId, epoch: u64) {
+        let start = self.starts.get(&voter).copied().unwrap_or_default();
+        let first = *self.voted.entry((voter, epoch)).or_insert(start);
+        if first.wipes < start.wipes {
+            self.votes.insert(epoch, WIPED);
+        } else if first.at < start.at && self.has(voter) {
+            self.votes.insert(epoch, UNSAVED);
+        }
+    }
+
+    /// The known limit by which the file of the Sentinel of this step lacks some of the others.
+    fn limit_of_lost_peers(&self, look: &Look<'_, RedisNode>) -> Option<&'static str> {
+        let file = look.durable(look.node).monitor.as_ref();
+        let known = 1 + file.map_or(0, |file| file.sentinels.len());
+        if majority(known) >= majority(sentinels(look.node_list()).count()) {
+            None
+        } else if look.node_list().wipes(look.node) > 0 {
+            Some(WIPED)
+        } else {
+            self.has(look.node).then_some(UNSAVED)
         }
     }
 

@@ -1,0 +1,96 @@
+//! The promoted servers that a Sentinel has made replicas again.
+
+use std::collections::BTreeMap;
+
+use sim_engine::{Delivery, Instant, Look, NodeId, Reads};
+
+use super::hellos::Hellos;
+use super::overlap::View;
+use super::reverted::{Assignment, assignment};
+use crate::redis::RedisNode;
+use crate::redis::facts::Fact;
+
+const OVERRULED: &str = "the leader of an earlier failover can make a promoted server a replica \
+                         again (Redis, sentinel.c, sentinelFailoverDetectEnd)";
+const UNAWARE: &str = "a Sentinel that has missed a failover can make the new master a replica \
+                       again (Redis, sentinel.c, sentinelRefreshInstanceInfo)";
+
+/// `REPLICAOF` has no epoch, so a server also obeys a Sentinel with an old configuration.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Demotions {
+    /// The servers whose last change of role was a promotion by a Sentinel, and its time.
+    promoted: BTreeMap<NodeId, Instant>,
+    /// The last promotion by each Sentinel.
+    choices: BTreeMap<NodeId, Choice>,
+    /// The configuration epoch that had reached a Sentinel when it last sent `REPLICAOF` to a
+    /// server, by Sentinel and server.
+    known_epochs: BTreeMap<(NodeId, NodeId), u64>,
+    /// The promoted servers that were then told to follow another master.
+    demoted: BTreeMap<NodeId, Demotion>,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Demotion {
+    /// By a leader that had promoted another server earlier.
+    ByEarlierLeader,
+    /// By a Sentinel that knew no later configuration than this one.
+    InEpoch(u64),
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Choice {
+    server: NodeId,
+    at: Instant,
+}
+
+impl Demotions {
+    pub(super) fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        let Some(assignment) = assignment(delivery.message) else { return };
+        let server = delivery.to;
+        self.demoted.remove(&server);
+
+        let Assignment::ReplicaOf(master) = assignment else {
+            self.promoted.insert(server, delivery.at);
+            self.choices.insert(delivery.from, Choice { server, at: delivery.at });
+            return;
+        };
+        let Some(promoted_at) = self.promoted.remove(&server) else { return };
+        if let Some(choice) = self.choices.get(&delivery.from)
+            && choice.server == master
+            && choice.at < promoted_at
+        {
+            self.demoted.insert(server, Demotion::ByEarlierLeader);
+        } else if let Some(epoch) = self.known_epochs.get(&(delivery.from, server)) {
+            self.demoted.insert(server, Demotion::InEpoch(*epoch));
+        }
+    }
+
+    pub(super) fn look(&mut self, look: &Look<'_, RedisNode>, hellos: &Hellos) {
+        // A Sentinel reports each `REPLICAOF`, so the many other steps need not be read.
+        if !look.has(Reads::FACTS) {
+            return;
+        }
+        for (_, server, _) in look.sent().filter(|(.., sent)| assignment(sent).is_some()) {
+            self.known_epochs.insert((look.node, server), hellos.known_epoch(look));
+        }
+        for (_, fact) in look.facts() {
+            match fact {
+                Fact::Demoted { .. } | Fact::ReplicaOf { .. } => {
+                    self.promoted.remove(&look.node);
+                }
+                Fact::Promoted { .. } => {
+                    self.demoted.remove(&look.node);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// The known limit by which a Sentinel has undone the promotion of this announced master.
+    pub(super) fn limit_of(&self, view: View) -> Option<&'static str> {
+        match *self.demoted.get(&view.master)? {
+            Demotion::ByEarlierLeader => Some(OVERRULED),
+            Demotion::InEpoch(known) => (known < view.epoch).then_some(UNAWARE),
+        }
+    }
+}
