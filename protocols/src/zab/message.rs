@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Duration, Meaning, NodeId};
+use sim_engine::{Duration, Meaning, NodeId, Topics};
 
 use crate::kit;
 use crate::zab::state::{Call, Entry, Outcome, Session, Snapshot, Watch, Watched, Zxid};
@@ -69,6 +69,7 @@ pub struct Sync {
 /// A message. All of them travel on links, so order and gaps need no checks.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, kit::Message)]
 #[expect(missing_docs, reason = "the sentence of a variant says what its fields are")]
+#[message(topics = Topics::OTHER)]
 pub enum Message {
     /// A server sends its vote.
     #[message(label = format!("vote {}", it.vote.rank()))]
@@ -152,7 +153,7 @@ pub enum Message {
     #[message(label = call, bytes = 64)]
     ClientRequest { seq: u64, call: Call },
     /// The reply: the last transaction applied at the server, and the result.
-    #[message(label = answer, bytes = 64)]
+    #[message(label = answer, bytes = 64, topics = super::topics::REPLIES)]
     ClientReply { seq: u64, zxid: Zxid, answer: Outcome },
     /// A client calls `sync`. The next read waits for it.
     #[message(label = "sync")]
@@ -164,7 +165,7 @@ pub enum Message {
     #[message(label = "watches")]
     SetWatches { seen: Zxid, watches: Vec<Watch> },
     /// A watch was triggered.
-    #[message(label = format!("{} {what}", watch.1))]
+    #[message(label = format!("{} {what}", watch.1), topics = super::topics::REPLIES)]
     WatchEvent { watch: Watch, what: Watched, zxid: Zxid },
     /// The server does not lead, so its port for learners is closed. A simulated kernel accepts
     /// every link; this message stands for the refusal.

@@ -111,13 +111,13 @@ impl Participant {
             .iter()
             .filter(|(_, node_spec)| is_backup(&node_spec.role))
             .map(|(id, _)| id);
-        let mut ask = |node: NodeId| {
-            out.send(node, Message::Inquire { plan: Arc::clone(plan), leads });
-        };
-        std::iter::once(plan.coordinator).chain(backups).for_each(&mut ask);
+        let mut asked: Vec<NodeId> = std::iter::once(plan.coordinator).chain(backups).collect();
         // A peer may have the decision, or may not have voted and can still abort.
         if config.cooperative {
-            plan.peers(me).for_each(ask);
+            asked.extend(plan.peers(me));
+        }
+        for node in asked {
+            out.send(node, Message::Inquire { plan: Arc::clone(plan), leads });
         }
         if cx.mutant(HASTY_TERMINATION) {
             let tenth = Duration::nanos(config.collect_timeout.as_nanos() / 10);

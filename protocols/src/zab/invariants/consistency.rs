@@ -7,15 +7,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use history_checkers::{Answer, Call, ClientHistory, KeyId, Linearizability, Model, Verdict};
-use sim_engine::{End, EventId, Invariant, InvariantInfo, Look, Meaning, Reads, Violation};
+use history_checkers::{
+    Answer, Call, ClientHistory, KeyId, Linearizability, Model, ValueId, Verdict,
+};
+use sim_engine::{
+    End, EventId, Invariant, InvariantInfo, Look, Meaning, Operation, OperationRecord, Reads,
+    Violation,
+};
 
 use super::info;
 use crate::kit::client_history;
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;
-use crate::zab::state::{REFUSALS, Zxid};
+use crate::zab::state::{Change, REFUSALS, Txn, Zxid};
 use crate::zab::topics::{REPLIES, ROLES};
 
 /// The step limit of the check.
@@ -83,14 +88,65 @@ impl SequentialConsistency {
     }
 
     /// Returns the index of an operation that the order does not explain.
-    fn contradiction(&mut self, history: &ClientHistory) -> Option<usize> {
-        let Ok(mut check) = Linearizability::new(Model::Store, history) else {
-            unreachable!("the store has all operations")
-        };
+    fn contradiction(&mut self, history: &ClientHistory, end: &End<'_, ZabNode>) -> Option<usize> {
+        let mut check = check_of(history);
         let verdict = check.advance(STEPS);
-        self.is_undecided = verdict == Verdict::Undecided;
+        if verdict == Verdict::Undecided {
+            let guess = with_logged_outcomes(history, end);
+            self.is_undecided = check_of(&guess).advance(STEPS) != Verdict::Legal;
+        }
         (verdict == Verdict::Illegal).then(|| check.finding(STEPS).map_or(0, |it| it.refused))
     }
+}
+
+fn check_of(history: &ClientHistory) -> Linearizability<'_> {
+    let Ok(check) = Linearizability::new(Model::Store, history) else {
+        unreachable!("the store has all operations")
+    };
+    check
+}
+
+/// Many unknown outcomes make the search too long, so this takes them from the logs of the last
+/// epoch. If the result is linearizable, so is the history: a wrong log cannot hide a violation.
+fn with_logged_outcomes(history: &ClientHistory, end: &End<'_, ZabNode>) -> ClientHistory {
+    let disks = || end.node_list().ids().map(|id| end.durable(id));
+    let last_epoch = disks().map(|disk| disk.current_epoch).max();
+    let current = disks().filter(|disk| Some(disk.current_epoch) == last_epoch);
+    let entries = current.flat_map(|disk| disk.log.entries());
+    let logged: BTreeMap<u64, &Txn> =
+        entries.map(|entry| (time(entry.payload().zxid), entry.payload())).collect();
+
+    let mut guess = history.clone();
+    for (operation, record) in guess.operations.iter_mut().zip(&end.history.operations) {
+        if operation.answer != Answer::Unknown {
+            continue;
+        }
+        let mut later = logged.range(operation.invoked..);
+        if let Some((at, _)) = later.find(|(_, txn)| is_effect_of(txn, record)) {
+            operation.invoked = *at;
+            operation.ended = *at + 1;
+            operation.answer = Answer::Ok(ValueId::NIL);
+        } else if logged.keys().next().is_some_and(|first| *first <= operation.invoked) {
+            // No snapshot has replaced that part of the logs.
+            operation.answer = Answer::Failed;
+        }
+    }
+    guess
+}
+
+fn is_effect_of(txn: &Txn, record: &OperationRecord) -> bool {
+    let (Change::Create { path, value: logged, .. } | Change::Set { path, value: logged, .. }) =
+        txn.change
+    else {
+        return false;
+    };
+    let (Operation::Write { key, value }
+    | Operation::Append { key, value }
+    | Operation::Cas { key, new: value, .. }) = record.operation
+    else {
+        return false;
+    };
+    path.key == key && logged == value && txn.session.is_some_and(|it| it.client == record.client)
 }
 
 impl Invariant<ZabNode> for SequentialConsistency {
@@ -118,7 +174,9 @@ impl Invariant<ZabNode> for SequentialConsistency {
     fn at_end(&mut self, end: &End<'_, ZabNode>) -> Result<(), Violation> {
         let mut history = client_history(end.history, REFUSALS);
         let early = self.order_by_zxid(&mut history).err();
-        let Some(index) = early.or_else(|| self.contradiction(&history)) else { return Ok(()) };
+        let Some(index) = early.or_else(|| self.contradiction(&history, end)) else {
+            return Ok(());
+        };
         let record = &end.history.operations[index];
         let what = history.describe(index);
         let client = end.node_list().name(record.client);

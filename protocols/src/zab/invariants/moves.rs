@@ -6,6 +6,7 @@
 
 use sim_engine::{Delivery, Invariant, Look, NodeId, Reads, Violation};
 
+use super::pipelines::Pipelines;
 use super::sessions::{SessionOrder, own_session};
 use crate::kit::FactInvariant;
 use crate::vec_map::VecMap;
@@ -14,6 +15,7 @@ use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
 use crate::zab::state::{Session, Zxid};
+use crate::zab::topics::REPLIES;
 
 const OLD_CONNECTION: &str = "a server still serves reads on a connection that the session has \
                               left (ZooKeeper, PrepRequestProcessor)";
@@ -22,6 +24,7 @@ const OLD_CONNECTION: &str = "a server still serves reads on a connection that t
 #[derive(Debug, Default)]
 pub(super) struct MovingSessions {
     order: SessionOrder,
+    pipelines: Pipelines,
     /// By session and server, the newest state that the session had seen at the last handshake,
     /// or has seen on that connection since.
     connections: VecMap<(Session, NodeId), Zxid>,
@@ -45,7 +48,7 @@ impl Invariant<ZabNode> for MovingSessions {
     }
 
     fn reads(&self, config: &ZabConfig) -> Reads {
-        SessionOrder::reads(config)
+        SessionOrder::reads(config).and(Reads::messages(REPLIES))
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -53,6 +56,7 @@ impl Invariant<ZabNode> for MovingSessions {
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, ZabNode>) {
+        self.pipelines.note_delivery(delivery);
         if let Message::Connected { session: Some(session) } = *delivery.message {
             self.connections.insert((session, delivery.from), self.order.newest(session));
         }
@@ -65,7 +69,9 @@ impl Invariant<ZabNode> for MovingSessions {
             self.exercised += u64::from(result != Ok(false));
             result.map_err(|violation| violation.exempt_if(has_moved, OLD_CONNECTION))?;
         }
-        Ok(())
+        let result = self.pipelines.check(look);
+        self.exercised += u64::from(result.is_err());
+        result
     }
 
     fn exercised(&self) -> u64 {

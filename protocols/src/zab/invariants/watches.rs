@@ -2,6 +2,7 @@
 
 use sim_engine::{Delivery, Invariant, Look, NodeId, Operation, Reads, Violation};
 
+use super::notifications::Notifications;
 use super::sessions::WatchOrder;
 use crate::kit::FactInvariant;
 use crate::vec_map::VecMap;
@@ -10,11 +11,13 @@ use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
 use crate::zab::state::{Call, Path};
+use crate::zab::topics::{APPLIES, REPLIES};
 
 /// [`WatchOrder`], and the requests behind the events.
 #[derive(Debug, Default)]
 pub(super) struct RequestedWatches {
     order: WatchOrder,
+    notifications: Notifications,
     /// By client and server, the number of watches on each node that no event has answered. The
     /// kind of a watch depends on the result of its call, so all kinds count together.
     open: VecMap<(NodeId, NodeId), VecMap<Path, u64>>,
@@ -43,7 +46,7 @@ impl Invariant<ZabNode> for RequestedWatches {
     }
 
     fn reads(&self, config: &ZabConfig) -> Reads {
-        WatchOrder::reads(config)
+        WatchOrder::reads(config).and(Reads::facts(APPLIES)).and(Reads::messages(REPLIES))
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -51,6 +54,7 @@ impl Invariant<ZabNode> for RequestedWatches {
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, ZabNode>) {
+        self.notifications.note_delivery(delivery);
         let Delivery { from, to, .. } = *delivery;
         match delivery.message {
             Message::Connect { .. } => {
@@ -92,7 +96,9 @@ impl Invariant<ZabNode> for RequestedWatches {
             self.exercised += u64::from(result != Ok(false));
             result?;
         }
-        Ok(())
+        let result = self.notifications.check(look);
+        self.exercised += u64::from(result.is_err());
+        result
     }
 
     fn exercised(&self) -> u64 {

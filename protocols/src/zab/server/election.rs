@@ -55,7 +55,10 @@ impl Server {
         self.election.received.clear();
         self.election.outside.clear();
         self.election.patience = PATIENCE;
-        self.election.is_finalizing = false;
+        // A disk error can interrupt the wait for better votes. The new vote has no quorum yet.
+        if std::mem::take(&mut self.election.is_finalizing) {
+            out.cancel_timer(Alarm::Finalize);
+        }
         let zxid = self.election.vote.zxid;
         let round = self.election.round;
         out.emit_now(Fact::Looking { zxid, round });
