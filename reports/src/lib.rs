@@ -14,6 +14,8 @@ pub mod measure;
 pub mod player;
 mod preset;
 #[doc(hidden)]
+pub mod program;
+#[doc(hidden)]
 pub mod proof;
 mod report;
 #[cfg(test)]
@@ -31,6 +33,8 @@ pub use formats::{
     OutcomeJson, causes_dot, facts, jepsen, outcome_json, terminal, topology_dot, trace_jsonl,
 };
 pub use proof::why;
+#[doc(hidden)]
+pub use report::violation_sentence;
 pub use report::{Change, Contrast, Report, Source};
 pub use story::{Story, StoryStep};
 #[doc(hidden)]

@@ -120,6 +120,12 @@ impl Report {
         }
     }
 
+    /// The part of the message of an unexpected violation that is in the headline.
+    pub(crate) fn headline_clause(&self) -> Option<&str> {
+        let (_, violation) = self.unexpected_violation()?;
+        main_clause(&violation.why)
+    }
+
     /// The message of an unexpected violation, if the headline has no room for it.
     pub(crate) fn finding(&self) -> Option<&str> {
         let why = self.unexpected_violation()?.1.why.as_str();
@@ -167,11 +173,12 @@ impl Report {
         let results = self.outcome.invariants.iter();
         let violations =
             results.filter_map(|result| Some((result.name, result.violation.as_ref()?)));
-        let is_unmet = |name: &str| {
+        let is_unmet = |name: &str, violation: &ViolationRecord| {
             self.subject.as_deref().is_none_or(|subject| subject == name)
-                && self.unmet.iter().any(|sentence| is_about(sentence, name))
+                && self.unmet.contains(&violation_sentence(name, violation))
         };
-        violations.filter(|(name, _)| is_unmet(name)).min_by_key(|(_, violation)| violation.event)
+        let unexpected = violations.filter(|(name, violation)| is_unmet(name, violation));
+        unexpected.min_by_key(|(_, violation)| violation.event)
     }
 
     /// The description of an invariant.
@@ -236,18 +243,24 @@ fn declared_end<'a>(trace: &'a Trace, violation: &TraceEvent) -> Option<&'a Even
     })
 }
 
-/// True if an unmet expectation is about an invariant. Reports and summaries list them as texts, in
-/// which the first quoted identifier is the subject; the words around it do not matter.
-pub(crate) fn is_about(unmet: &str, invariant: &str) -> bool {
-    unmet.split('`').nth(1) == Some(invariant)
+/// The entry of [`Report::unmet`] for a violation. It is worded only here, so that a report finds
+/// the entry of a violation without parsing any.
+pub fn violation_sentence(invariant: &str, violation: &ViolationRecord) -> String {
+    format!("`{invariant}` was violated at {}: {}", violation.at, violation.why)
 }
 
 #[cfg(test)]
 mod tests {
     use sim_engine::{EventId, ViolationRecord};
 
+    use super::{Report, violation_sentence};
     use crate::sample;
     use crate::sample::ms;
+
+    fn make_unexpected(report: &mut Report, index: usize) {
+        let result = &report.outcome.invariants[index];
+        report.unmet.push(violation_sentence(result.name, result.violation.as_ref().unwrap()));
+    }
 
     #[test]
     fn an_unexpected_violation_is_the_headline() {
@@ -262,18 +275,20 @@ mod tests {
         violate(0, 20, "n3 and n1 both became leader in term 2");
         violate(1, 10, "n2 differs");
         assert_eq!(report.headline(), report.title, "both violations are expected");
-        report.unmet = vec!["the invariant `election-safety` was violated".to_owned()];
+        make_unexpected(&mut report, 0);
         let title = "Violation: n3 and n1 both became leader in term 2";
         assert_eq!(report.headline(), title);
-        report.unmet.push("`log-matching` was violated".to_owned());
+        make_unexpected(&mut report, 1);
         report.subject = Some("election-safety".to_owned());
         assert_eq!(report.headline(), title, "an earlier violation is not the subject");
         let detailed =
             "n3 and n1 both became leader in term 2; n3 lacks an entry that was committed earlier";
         report.outcome.invariants[0].violation.as_mut().unwrap().why = detailed.to_owned();
+        make_unexpected(&mut report, 0);
         assert_eq!(report.headline(), title);
         let long = &"n3 and n1 both became leader, and ".repeat(5);
         report.outcome.invariants[0].violation.as_mut().unwrap().why.clone_from(long);
+        make_unexpected(&mut report, 0);
         assert_eq!(report.headline(), "election-safety is violated");
         assert_eq!(report.finding(), Some(long.as_str()));
     }

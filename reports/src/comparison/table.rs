@@ -12,6 +12,7 @@ use super::reactions::REACTIONS;
 use super::{Compared, Comparison, grouped, length, or_dash, tenths};
 use crate::lang::{self, translate};
 use crate::measure::{Cost, Measured, WriteState};
+use crate::program::as_called;
 use crate::story::Millis;
 
 /// The two lines of a heading, and the cell of a system.
@@ -75,13 +76,15 @@ impl Comparison<'_> {
                 let _infallible = writeln!(out, "  {}: {}", system.report.system, translate(&note));
             }
         }
-        let repeat = format!("Repeat: {}", self.systems[0].report.command);
+        let command = as_called(&self.systems[0].report.command);
+        let colon = if lang::current().is_some() { "：" } else { ": " };
+        let repeat = format!("{}{colon}{command}", translate("Repeat"));
         // Like the lesson, a result belongs to the expected, unchanged run.
         let result = match self.result() {
             Some(result) if !self.headline().1.is_empty() => result,
             _ => String::new(),
         };
-        format!("{out}\n{result}{}\n{}\n", translate(&self.verdict()), translate(&repeat))
+        format!("{out}\n{result}{}\n{repeat}\n", translate(&self.verdict()))
     }
 
     fn blocks(&self) -> String {

@@ -8,8 +8,9 @@ use crate::lang::{
     columns, fragment, invariant_title, invariant_titles, pad, padded, translate, wrap_columns,
 };
 use crate::preset::Detail;
+use crate::program::as_called;
 use crate::proof::{Account, Tone};
-use crate::report::{Report, is_about};
+use crate::report::{Report, violation_sentence};
 use crate::story::{Scene, Story, words};
 
 /// A longer message of a violation is complete only with `--detail full`.
@@ -72,7 +73,7 @@ pub fn terminal_of_lesson(
 fn without_message(report: &Report, unmet: &str) -> String {
     let repeated = report.outcome.invariants.iter().find(|result| {
         let violation = result.violation.as_ref();
-        is_about(unmet, result.name) && violation.is_some_and(|found| unmet.ends_with(&found.why))
+        violation.is_some_and(|found| unmet == violation_sentence(result.name, found))
     });
     repeated.map_or_else(|| unmet.to_owned(), |result| format!("`{}` was violated", result.name))
 }
@@ -337,7 +338,7 @@ impl Writer {
         let why =
             if is_whole { violation.why.clone() } else { words::first_clauses(&violation.why) };
         let at = words::moment(violation.at);
-        let is_headline = report.headline().ends_with(&violation.why);
+        let is_headline = report.headline_clause() == Some(violation.why.as_str());
         let text = if is_headline { format!("at {at}") } else { format!("at {at}: {why}") };
         self.wrapped(head, indent, &text);
         let events: Vec<_> = violation.witness.iter().map(ToString::to_string).collect();
@@ -361,8 +362,11 @@ impl Writer {
         if !report.files.is_empty() {
             self.entry("files", &fragment(report.files.join(" ")));
         }
+        let stored = report.full_command();
+        // The text without styles is an export.
+        let command = if self.styled { as_called(&stored) } else { stored };
         // A command stays on one line, so that it can be pasted.
-        self.line(&format!("{} {}", self.name_of_entry("repeat"), report.full_command()));
+        self.line(&format!("{} {command}", self.name_of_entry("repeat")));
     }
 
     pub(super) fn entry(&mut self, name: &str, text: &str) {

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use super::summary::{Judgment, SweepSummary, replayed};
-use crate::report::is_about;
+use crate::program::as_called;
 
 /// The maximum number of annotations.
 const SHOWN_MAX: usize = 10;
@@ -27,7 +27,7 @@ pub fn annotations(sweeps: &[SweepSummary]) -> String {
                 is_warning: file.is_known_failure(),
                 judgment: file.expectation,
                 title: file.file.clone(),
-                text: format!("{}\n{}", file.why, file.command),
+                text: format!("{}\n{}", file.why, as_called(&file.command)),
             });
         }
     }
@@ -55,10 +55,14 @@ pub fn notice(title: &str, text: &str) -> String {
 
 /// An unmet expectation with the command of its seed, if it has one.
 fn text(sweep: &SweepSummary, why: &str) -> String {
-    let violation = sweep.violated.iter().find(|violated| is_about(why, &violated.invariant));
-    match (violation, sweep.timed_out.as_ref().filter(|it| why.ends_with(&it.message))) {
-        (Some(violation), _) => format!("{why}\n{}\n{}", violation.why, violation.command),
-        (None, Some(timeout)) => format!("{why}\n{}", timeout.command),
+    let violation =
+        sweep.violated.iter().find(|violated| why == sweep.violation_sentence(violated));
+    let timeout = sweep.timed_out.as_ref().filter(|aborted| why == aborted.timeout_sentence());
+    match (violation, timeout) {
+        (Some(violation), _) => {
+            format!("{why}\n{}\n{}", violation.why, as_called(&violation.command))
+        }
+        (None, Some(timeout)) => format!("{why}\n{}", as_called(&timeout.command)),
         (None, None) => why.to_owned(),
     }
 }
@@ -131,14 +135,14 @@ mod tests {
     #[test]
     fn each_unmet_expectation_is_one_annotation() {
         let mut sweep = sample::whole();
-        sweep.unmet =
-            vec!["`one-leader` was violated: 100 %, twice".to_owned(), "other".to_owned()];
+        sweep.unmet = vec![sweep.violation_sentence(&sweep.violated[0]), "100 %, twice".to_owned()];
         sweep.changes = vec!["--set a=b:c,d".to_owned()];
-        let expected = "::error title=storm · one --set a=b%3Ac%2Cd::`one-leader` was violated: \
-                        100 %25, twice%0A`one-leader` is violated in seed 4 & <said> so%0A\
+        let expected = "::error title=storm · one --set a=b%3Ac%2Cd::`one-leader` was violated \
+                        in 3 of 30 seeds, first in seed 4%0A\
+                        `one-leader` is violated in seed 4 & <said> so%0A\
                         cargo run -- --scenario storm --seed 4\n\
                         ::error title=storm · one --set a=b%3Ac%2Cd\
-                        ::other\n";
+                        ::100 %25, twice\n";
         assert_eq!(annotations(&[sweep.clone()]), expected);
         sweep.unmet = vec!["again".to_owned(); 40];
         assert_eq!(annotations(&[sweep]).lines().count(), SHOWN_MAX);

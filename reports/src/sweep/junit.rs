@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::summary::{InvariantTally, Judgment, Replayed, SweepSummary, replayed};
-use crate::report::is_about;
 
 /// The rows of failures as text, by the label of the sweep and the invariant.
 #[doc(hidden)]
@@ -66,10 +65,9 @@ fn suite(sweep: &SweepSummary, rows: &FailureRows) -> TestSuite {
         }
         suite.add_test_case(case);
     }
-    let others = sweep
-        .unmet
-        .iter()
-        .filter(|why| !sweep.invariants.iter().any(|invariant| is_about(why, &invariant.name)));
+    let of_invariants: Vec<String> =
+        sweep.invariants.iter().flat_map(|tally| sweep.unmet_of(tally)).collect();
+    let others = sweep.unmet.iter().filter(|why| !of_invariants.contains(why));
     let mut rest = match others.cloned().collect::<Vec<_>>() {
         unmet if sweep.is_undecided() => {
             let mut status = TestCaseStatus::skipped();
@@ -104,7 +102,7 @@ fn status(
     rows: Option<&String>,
 ) -> TestCaseStatus {
     let violation = sweep.violated.iter().find(|violation| violation.invariant == invariant.name);
-    if let Some(why) = sweep.unmet.iter().find(|why| is_about(why, &invariant.name)) {
+    if let Some(why) = sweep.unmet_of(invariant).first() {
         if sweep.is_undecided() {
             let mut status = TestCaseStatus::skipped();
             status.set_message(why.clone());
@@ -144,6 +142,8 @@ mod tests {
             "`durability` was violated in 2 of 30 seeds, first in seed 12".to_owned(),
             "1 of 30 seeds panicked, first seed 25".to_owned(),
         ];
-        insta::assert_snapshot!(junit(&[sweep, sample::parts()[2].clone()]));
+        let [_, _, mut last] = sample::parts();
+        last.unmet = vec!["`one-leader` was violated in no seed".to_owned()];
+        insta::assert_snapshot!(junit(&[sweep, last]));
     }
 }

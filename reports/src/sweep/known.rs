@@ -1,4 +1,5 @@
-//! Known limits and known failures. A summary has them in its sentences, which keeps its format.
+//! Known limits and known failures. They are read from `why`, because `Violated`, `Replayed` and
+//! `SweepSummary` cannot gain fields: users may build them with literals.
 
 use super::summary::{Judgment, Replayed, Violated};
 

@@ -15,6 +15,7 @@ mod strictness;
 mod summary;
 mod terminal;
 mod text;
+mod unmet;
 
 pub use annotations::{annotations, markdown, notice};
 pub use chart::chart;
@@ -32,6 +33,8 @@ pub use summary::{
 };
 pub use terminal::terminal;
 pub use text::{Seconds, count};
+#[doc(hidden)]
+pub use unmet::WHY_UNDECIDED;
 
 #[doc(hidden)]
 #[deprecated = "renamed to `Aborted`"]

@@ -5,6 +5,7 @@ use std::fmt::Write;
 use super::summary::{Exempt, InvariantTally, Judgment, SweepSummary, Violated};
 use super::text::count;
 use crate::lang::{columns, invariant_title, pad, padded, translate, wrap_columns};
+use crate::program::as_called;
 
 /// The width of a text after its heading.
 const TEXT_COLUMNS: usize = 82;
@@ -34,7 +35,7 @@ pub fn terminal(sweep: &SweepSummary, styled: bool) -> String {
         sentence_line(&mut out, "  ", &format!("note: {note}"));
     }
     if let Some(timeout) = &sweep.timed_out {
-        line(&mut out, &format!("    {}", timeout.command));
+        line(&mut out, &format!("    {}", as_called(&timeout.command)));
     }
     if seeds.run < seeds.to - seeds.from && !sweep.is_undecided() {
         let sentence = format!("only {} of {} seeds were run", seeds.run, seeds.to - seeds.from);
@@ -114,7 +115,7 @@ fn violation_lines(out: &mut String, violation: &Violated, indent: &str) {
     let first = format!("first in seed {} at {}{expected}:", violation.first_seed, violation.at);
     sentence_line(out, indent, &first);
     sentence_line(out, indent, &violation.why);
-    line(out, &format!("{indent}{}", violation.command));
+    line(out, &format!("{indent}{}", as_called(&violation.command)));
     if let Some(file) = &violation.failure {
         line(out, &format!("{indent}{file}"));
     }

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use partitura::check::is_path;
 use partitura::document::Problem;
 use partitura::failure::{Contents, Skipped};
+use reports::program::PROGRAM;
 use reports::sweep::count;
 use serde::Serialize;
 
@@ -35,11 +36,12 @@ impl Account {
         if files.is_empty() {
             let hint = if failures.is_empty() {
                 "scenario files end with `.json` or `.jsonc`; `--family` selects from the catalog"
+                    .to_owned()
             } else {
-                "`partitura test --regressions DIR` replays a folder of failure files"
+                format!("`{PROGRAM} test --regressions DIR` replays a folder of failure files")
             };
             let what = format!("the folder `{folder}` has no scenario file");
-            return Err(Problem::new(what).hint(hint.to_owned()));
+            return Err(Problem::new(what).hint(hint));
         }
         self.skipped.extend(skipped);
         self.skipped.extend(Skipped::all(other_json, Skipped::OTHER_JSON));

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use partitura::document::{Problem, STDIN};
+use reports::program::as_called;
 use serde_json::Value;
 
 use crate::scenario::Scenario;
@@ -89,7 +90,9 @@ pub(super) fn other_run(folder: &Path, command: &str) -> Option<String> {
     let outcomes = systems.flatten().filter_map(|system| read(&system.path().join("outcome.json")));
     let mut commands = outcomes.filter_map(|outcome| Some(outcome["command"].as_str()?.to_owned()));
     // Versions before this check wrote `cargo run`: their files are replaced.
-    commands.find(|kept| kept.starts_with("partitura ") && plain(kept) != plain(command))
+    let other =
+        commands.find(|kept| kept.starts_with("partitura ") && plain(kept) != plain(command))?;
+    Some(as_called(&other))
 }
 
 /// The label of another sweep in a summary. More seeds of the same sweep are welcome.

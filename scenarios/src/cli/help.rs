@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use clap::{Arg, ArgAction, Command};
 
-use super::program::localize;
+use super::program::fill_name;
 
 const GROUPS: [(&str, &[&str]); 5] = [
     ("Learn and teach", &["run", "list", "show", "explain", "gallery"]),
@@ -47,7 +47,7 @@ pub(super) fn grouped(program: Command, is_complete: bool) -> Command {
              {style}Options:{style:#}\n{{options}}{{after-help}}"
         )
     } else {
-        group(&program, "Common commands", COMMON) + &localize(AFTER_COMMON)
+        group(&program, "Common commands", COMMON) + &fill_name(AFTER_COMMON)
     };
     let flag = Arg::new("help-all").long("help-all").action(ArgAction::HelpShort);
     let head = "{about-with-newline}\n{usage-heading} {usage}";

@@ -11,11 +11,10 @@ use partitura::document::{Problem, was_read};
 use partitura::failure::{BYTES_MAX, Failure, replay};
 use partitura::file::is_outdated;
 use partitura::sweep::Workers;
+use reports::program::PROGRAM;
 use reports::sweep::Replayed;
-use serde_json::Value;
 
 use super::command::quoted;
-use super::program::keep_as_written;
 use crate::registry::shipped;
 use crate::scenario::Scenario;
 
@@ -35,28 +34,7 @@ pub(super) fn harness_scenario(argument: &str) -> Result<partitura::Scenario, Pr
     if is_path(argument) && is_outdated(scenario.source()) {
         note_outdated(scenario.document.origin());
     }
-    if is_path(argument) {
-        keep_as_written(scenario.title());
-        keep_as_written(scenario.lesson());
-        keep_texts_as_written(scenario.value());
-    }
     Ok(scenario)
-}
-
-/// Records the texts for people in a user's scenario, so that none is taken for a command.
-fn keep_texts_as_written(value: &Value) {
-    const TEXTS: [&str; 5] = ["title", "lesson", "say", "label", "result"];
-    if let Some(items) = value.as_array() {
-        for item in items {
-            keep_texts_as_written(item);
-        }
-    }
-    for (name, field) in value.as_object().into_iter().flatten() {
-        match field.as_str() {
-            Some(text) if TEXTS.contains(&name.as_str()) => keep_as_written(text),
-            _ => keep_texts_as_written(field),
-        }
-    }
 }
 
 /// Reads a file that this program may have written, which can be larger than a scenario.
@@ -73,7 +51,6 @@ pub(super) fn failure(file: &str) -> Result<Failure, Problem> {
 pub(super) fn parse_failure(file: &str, text: &str) -> Result<Failure, Problem> {
     let failure = Failure::parse(shipped(), file, text)?;
     failure.check_has_servers(file)?;
-    keep_texts_as_written(&failure.run);
     if is_outdated(text) {
         note_outdated(file);
     }
@@ -110,7 +87,7 @@ pub(super) fn note_outdated(file: &str) {
 /// The note about the files since the last call; empty if all had the current format.
 pub(super) fn take_note() -> String {
     let files: Vec<String> = OUTDATED.take().iter().map(|file| quoted(file)).collect();
-    let command = format!("`partitura upgrade {}`", files.join(" "));
+    let command = format!("`{PROGRAM} upgrade {}`", files.join(" "));
     match files.as_slice() {
         [] => String::new(),
         [file] => format!("note: {file} has format 1; {command} converts it\n"),

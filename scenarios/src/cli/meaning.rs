@@ -5,6 +5,7 @@ use std::fmt::Write;
 use std::sync::LazyLock;
 
 use reports::lang::{current, template};
+use reports::program::PROGRAM;
 
 use super::commands::explain::capitalized;
 use super::glossary::Term;
@@ -104,7 +105,7 @@ fn line(text: &str) -> String {
 
 /// A command is never wrapped, so that it can be copied.
 fn command(what: &str, arguments: &str) -> String {
-    let mut out = format!("  {}", label(&format!("{what}: partitura {arguments}")));
+    let mut out = format!("  {}", label(&format!("{what}: {PROGRAM} {arguments}")));
     let option = if current().is_some() { " --lang zh" } else { "" };
     let _infallible = writeln!(out, "{option}");
     out

@@ -54,6 +54,7 @@ use partitura::document::{Problem, nearest};
 use partitura::file::{Named, RENAMED};
 use partitura::output::{command, files};
 use partitura::run::Entry;
+use reports::program::PROGRAM;
 
 use crate::catalog;
 use crate::registry;
@@ -78,9 +79,6 @@ pub fn main_with<A: Into<OsString> + Clone>(
     crate::external::allow_programs();
     let arguments: Vec<OsString> = arguments.into_iter().map(Into::into).collect();
     let called = program::set_called(arguments.first().cloned());
-    for argument in arguments.iter().skip(1) {
-        program::keep_as_written(&argument.to_string_lossy());
-    }
     let arguments = match parse(with_help_as_flag(arguments), called) {
         Ok(arguments) => arguments,
         Err(error) => {
@@ -114,14 +112,14 @@ fn with_help_as_flag(mut arguments: Vec<OsString>) -> Vec<OsString> {
 
 /// Parses the arguments. Help shows the name that the program was called by.
 fn parse(arguments: Vec<OsString>, called: &'static str) -> Result<Arguments, clap::Error> {
-    let localize = |command: clap::Command| match command.get_after_help() {
+    let with_name = |command: clap::Command| match command.get_after_help() {
         Some(text) => {
-            let text = program::localize(&text.to_string());
+            let text = program::fill_name(&text.to_string());
             command.after_help(text)
         }
         None => command,
     };
-    let command = localize(Arguments::command()).bin_name(called).mut_subcommands(localize);
+    let command = with_name(Arguments::command()).bin_name(called).mut_subcommands(with_name);
     let wants_all_help = arguments.iter().any(|word| word == "--help-all");
     let mut command = help::grouped(command.mut_subcommands(with_old_flags), wants_all_help);
     let first = arguments.get(1).and_then(|word| word.to_str()).map(str::to_owned);
@@ -161,8 +159,8 @@ fn unexpected_word(first: Option<&str>, error: &clap::Error) -> Option<clap::Err
             format!("unknown command `{first}`\nhint: did you mean `{meant}`?\n")
         }
         (_, Some(ContextValue::String(second))) if !is_known(second) => {
-            let hint = "`partitura sweep` runs several scenarios";
-            program::localize(&format!("unexpected argument `{second}`\nhint: {hint}\n"))
+            let hint = format!("`{PROGRAM} sweep` runs several scenarios");
+            format!("unexpected argument `{second}`\nhint: {hint}\n")
         }
         (_, _) => return None,
     };
@@ -210,7 +208,7 @@ fn answer(arguments: Arguments) -> Result<Answer, Problem> {
 fn print(answer: &Answer) -> u8 {
     let mut out = anstream::stdout().lock();
     let printed = out.write_all(answer.out.as_bytes()).and_then(|()| out.flush());
-    print_note(&program::localize(&answer.notes));
+    print_note(&answer.notes);
     after_printing(printed, answer.code)
 }
 

@@ -3,13 +3,15 @@
 use std::io::Write;
 use std::sync::Mutex;
 
+use reports::program::as_called;
+
 /// The command that repeats the current run.
 static RUNNING: Mutex<Option<String>> = Mutex::new(None);
 
 /// Adds `command` to the message of a panic from now on.
 pub(super) fn now_running(command: &str) {
     if let Ok(mut running) = RUNNING.lock() {
-        *running = Some(super::program::localize(command));
+        *running = Some(as_called(command));
     }
     std::panic::set_hook(Box::new(|panic| {
         let mut notes = anstream::stderr().lock();

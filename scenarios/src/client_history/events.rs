@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use history_checkers::{
     Answer, Call, ClientHistory, ClientOperation, KeyId, Model, Value, ValueId,
 };
+use reports::program::PROGRAM;
 
 use super::infer::{self, Evidence};
 use super::keys::Keys;
@@ -217,10 +218,11 @@ fn named_call(
             .hint("use `--model list-append` or `--model rw-register`, or leave out `--model`"));
         }
         other => {
-            return Err(Fault::new(event.at, format!("unknown operation `{other}`")).hint(
-                "`partitura check-history --help` lists the operations of each model; \
-                 `--operation NAME=F` maps another name to one, and `--ignore NAME` leaves it out",
-            ));
+            let hint = format!(
+                "`{PROGRAM} check-history --help` lists the operations of each model; \
+                 `--operation NAME=F` maps another name to one, and `--ignore NAME` leaves it out"
+            );
+            return Err(Fault::new(event.at, format!("unknown operation `{other}`")).hint(hint));
         }
     })
 }

@@ -269,7 +269,7 @@ fn with_encoding(text: &str, fault: Fault, options: &Options) -> Fault {
 fn located(text: &str, fault: Fault) -> Problem {
     Problem {
         position: Some(position(text, fault.at)),
-        hint: fault.hint.map(str::to_owned),
+        hint: fault.hint,
         ..Problem::new(fault.what)
     }
 }

@@ -32,7 +32,7 @@ pub(super) enum Edn {
 pub(super) struct Fault {
     pub(super) at: usize,
     pub(super) what: String,
-    pub(super) hint: Option<&'static str>,
+    pub(super) hint: Option<String>,
 }
 
 impl Fault {
@@ -46,8 +46,8 @@ impl Fault {
             .hint("if the file has another encoding, such as GBK or Latin-1, save it as UTF-8")
     }
 
-    pub(super) fn hint(self, hint: &'static str) -> Self {
-        Self { hint: Some(hint), ..self }
+    pub(super) fn hint(self, hint: impl Into<String>) -> Self {
+        Self { hint: Some(hint.into()), ..self }
     }
 }
 

@@ -622,3 +622,55 @@ fn commands_begin_with_the_name_that_was_called() {
     let notes = String::from_utf8(output.stderr).unwrap();
     assert!(notes.contains("`cargo run --release -- list`"), "{notes}");
 }
+
+/// Stdout and stderr of the program, called as `./p`.
+#[cfg(unix)]
+fn output_as_p(folder: &Folder, words: &str) -> String {
+    use std::os::unix::process::CommandExt;
+
+    let Output { stdout, stderr, .. } = folder.command(words).arg0("./p").output().unwrap();
+    String::from_utf8([stdout, stderr].concat()).unwrap()
+}
+
+#[test]
+#[cfg(unix)]
+fn hints_and_reports_have_the_name_that_was_called() {
+    let folder = Folder::new("hints");
+    let failing = "raft-figure8-indirect-commit --mutant commit-old-term --seeds 0..1 --no-files";
+    for (words, command) in [
+        ("--help", "  ./p split-brain"),
+        ("audit --help", "  ./p audit compose.yml"),
+        ("qqqqqqqq", "`./p list`"),
+        ("new raft", "  ./p "),
+        ("explain quorum", ": ./p "),
+        ("explain qqqqqqqq --lang zh", "`./p explain --lang zh`"),
+        ("registry-same-faults --lang zh --no-files", "重现：./p registry-same-faults"),
+        (format!("sweep {failing}").as_str(), "  ./p raft-figure8"),
+        (format!("test {failing}").as_str(), "  ./p raft-figure8"),
+    ] {
+        let text = output_as_p(&folder, words);
+        assert!(text.contains(command) && !text.contains("partitura "), "{words}: {text}");
+    }
+}
+
+#[test]
+#[cfg(unix)]
+fn exports_and_texts_of_users_keep_the_word_partitura() {
+    let folder = Folder::new("as-written");
+    folder.file("key.json", r#"{"partitura list": 1}"#);
+    let error = output_as_p(&folder, "key.json");
+    assert!(error.contains("`partitura list`"), "{error}");
+
+    let title = "partitura mine.json --seed";
+    output_as_p(&folder, "new raft --out mine.json");
+    let template = std::fs::read_to_string(folder.0.join("mine.json")).unwrap();
+    folder.file(
+        "mine.json",
+        &template.replacen(r#""title": ""#, &format!(r#""title": "{title} "#), 1),
+    );
+    let report = output_as_p(&folder, "mine.json --no-files");
+    assert!(report.starts_with(title) && report.contains("./p mine.json --seed"), "{report}");
+
+    let export = output_as_p(&folder, "split-brain --no-files --export text=-");
+    assert!(export.contains(" partitura split-brain --seed 42"), "{export}");
+}

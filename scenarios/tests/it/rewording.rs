@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reports::Report;
+use reports::{Report, violation_sentence};
 use sim_engine::{Caption, EventKind, FactView, FaultView, Meaning, NodeList, NodeView, Row};
 
 /// Appended to each caption.
@@ -30,10 +30,17 @@ pub(crate) fn reworded(report: &Report) -> Report {
         words.rename(&mut info.name);
         words.rename(&mut info.short);
     }
-    for result in &mut other.outcome.invariants {
-        words.rename(&mut result.name);
-    }
     other.unmet.iter_mut().for_each(|sentence| words.rewrite(sentence));
+    for result in &mut other.outcome.invariants {
+        let old_name = result.name;
+        words.rename(&mut result.name);
+        // The entry of an unexpected violation follows the new name.
+        let Some(violation) = &result.violation else { continue };
+        let entry = violation_sentence(old_name, violation);
+        if let Some(index) = report.unmet.iter().position(|unmet| *unmet == entry) {
+            other.unmet[index] = violation_sentence(result.name, violation);
+        }
+    }
     let counts = report.outcome.measurements.counts.iter();
     other.outcome.measurements.counts =
         counts.map(|(name, count)| (words.constant(name), *count)).collect();

@@ -17,9 +17,9 @@ const LAYERS: [(&str, &str); 5] = [
     ),
     (
         "reports/src",
-        "sort first_difference lang svg preset report sample story/words story/fault_words \
-         story/faults proof story timeline proof/outage measure comparison charts \
-         sweep history figure/choose figure/layout figure/marks \
+        "sort first_difference program lang svg preset report sample story/words \
+         story/fault_words story/faults proof story timeline proof/outage measure comparison \
+         charts sweep history figure/choose figure/layout figure/marks \
          figure/tables figure/concepts figure/draw figure why player formats",
     ),
     (

@@ -43,12 +43,11 @@ const ALLOWED: [(&str, &str); 22] = [
     ("figure/marks/node_faults.rs", "label"),
     ("figure/marks/timers.rs", "timer_words"),
     ("figure/tables/owners.rs", "table"),
+    ("report.rs", "changes_text main_clause"),
     ("story/fault_words.rs", "declared"),
     ("story/words.rs", "first_clauses fmt full_stop ranges rounded serialize two"),
     // Templates, and the nodes in a text that a scenario or an invariant has written.
     ("story/sentence.rs", "foreign of_caption repeats_verb_of"),
-    // `is_about` finds the invariant that an unmet expectation names: an identifier.
-    ("report.rs", "changes_text is_about main_clause"),
     // The names of options and of placeholders are identifiers, too.
     ("story/outages/reason.rs", "of_rule"),
     ("audit/src/why.rs", "clause has_own_setting lacks_majority"),

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use partitura::Problem;
 use reports::lang::{columns, pad, padded, translate, wrap_columns};
+use reports::program::as_called;
 
 use super::table::{self, Entry, HEAD};
 use super::{NAME_MAX, Output, counted};
@@ -129,7 +130,7 @@ impl Screen<'_> {
             }
             // A line break would change a command.
             if self.is_full && output.missing_files.is_none() {
-                self.lines.push(format!("      {}", output.command(entry.finding)));
+                self.lines.push(format!("      {}", as_called(&output.command(entry.finding))));
             }
         }
         let hidden = all.len() - shown.len();

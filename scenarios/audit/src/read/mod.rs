@@ -28,6 +28,7 @@ mod version;
 use std::collections::BTreeSet;
 
 use partitura::Problem;
+use reports::program::PROGRAM;
 
 pub(super) use self::address::{is_loopback, valid_address, valid_host};
 pub(super) use self::containers::is_pod;
@@ -79,11 +80,13 @@ fn of_saved(saved: &Input, input_count: usize) -> Result<Deployment, Problem> {
 
 /// Running servers know what their files leave open.
 fn with_pointer_to_servers(problem: Problem) -> Problem {
-    let pointer = "audit the running servers: `partitura audit redis://HOST:PORT`, `etcd://…` or \
-                   `zookeeper://…`";
+    let pointer = format!(
+        "audit the running servers: `{PROGRAM} audit redis://HOST:PORT`, `etcd://…` or \
+         `zookeeper://…`"
+    );
     let hint = match &problem.hint {
         Some(own) => format!("{own}\nor {pointer}"),
-        None => pointer.to_owned(),
+        None => pointer,
     };
     problem.hint(hint)
 }

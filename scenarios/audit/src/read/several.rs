@@ -3,6 +3,7 @@
 use std::path::is_separator;
 
 use partitura::Problem;
+use reports::program::PROGRAM;
 
 use super::files::Input;
 use super::format::{Format, mentions_product};
@@ -46,7 +47,7 @@ fn arguments<'p>(paths: &'p [String], deployments: &[Vec<String>]) -> Vec<&'p st
 /// A backslash continues a line that is full.
 fn command_line(arguments: &[&str]) -> String {
     let mut lines = Vec::new();
-    let mut line = "  partitura audit".to_owned();
+    let mut line = format!("  {PROGRAM} audit");
     for argument in arguments {
         let word = shlex::try_quote(argument).unwrap_or_default();
         if line.len() + word.len() > LINE_MAX {

@@ -156,13 +156,11 @@ impl Document {
 
     /// Adds the position of the source of a value to a complaint.
     pub(crate) fn problem_of(&self, editor: &Editor, complaint: Complaint) -> Problem {
-        let Complaint { path, what, hint } = complaint;
+        let Complaint { path, what, hint, is_at_key } = complaint;
         let (origin, position) = match editor {
             Editor::Flag(words) => (words.clone(), None),
             Editor::Value(path) => {
-                let at_key =
-                    ["unknown field", "unknown name"].iter().any(|key| what.starts_with(key));
-                (self.origin.clone(), Some(locate(&self.text, &self.as_written(path), at_key)))
+                (self.origin.clone(), Some(locate(&self.text, &self.as_written(path), is_at_key)))
             }
         };
         let path = if position.is_some() { self.as_written(&path) } else { path };
@@ -185,19 +183,24 @@ fn complaint(path: Path, sentence: &str) -> Complaint {
     let sentence = without_position(sentence);
     if sentence.contains("unit variant, expected") {
         let hint = path.parts().last().map(|part| format!("write `{{\"{part}\": {{}}}}`"));
-        return Complaint { path, what: "this must be an object".to_owned(), hint };
+        return Complaint::new(&path, "this must be an object").hint(hint);
     }
     let unknown = sentence.starts_with("unknown field") || sentence.starts_with("unknown variant");
     let parts = if unknown { sentence.split_once(", expected ") } else { None };
     let Some((what, expected)) = parts else {
-        return Complaint { path, what: without_type_names(sentence), hint: None };
+        return Complaint {
+            path,
+            what: without_type_names(sentence),
+            hint: None,
+            is_at_key: unknown,
+        };
     };
     let typed = what.split('`').nth(1).unwrap_or_default();
     let known = expected.split('`').skip(1).step_by(2).filter(|name| !name.starts_with('$'));
     let hint = suggest(typed, known);
     // The path of the parser includes an unknown field, but not an unknown variant.
     let path = if sentence.starts_with("unknown variant") { path.key(typed) } else { path };
-    Complaint { path, what: what.replace("variant", "name"), hint }
+    Complaint { path, what: what.replace("variant", "name"), hint, is_at_key: true }
 }
 
 /// Replaces the names of types by the accepted values.

@@ -74,11 +74,13 @@ pub struct Complaint {
     pub(crate) what: String,
     /// A correction.
     pub(crate) hint: Option<String>,
+    /// True if the key at the path is wrong, not its value.
+    pub(crate) is_at_key: bool,
 }
 
 impl Complaint {
     pub fn new(path: &Path, what: impl Into<String>) -> Self {
-        Self { path: path.clone(), what: what.into(), hint: None }
+        Self { path: path.clone(), what: what.into(), hint: None, is_at_key: false }
     }
 
     #[must_use]

@@ -1,7 +1,7 @@
 //! Decides whether the bug of a failure is still there. A run without the violation does not prove
 //! that it is gone: the runs near it are searched first.
 
-use reports::sweep::{Judgment, Replayed};
+use reports::sweep::{Judgment, Replayed, WHY_UNDECIDED};
 use serde_json::json;
 use sim_engine::{InvariantResult, Outcome, Status, Stopped};
 
@@ -261,7 +261,7 @@ impl Recheck {
                 format!("`{name}` is suspended: no run judged it")
             }
             Finding::NotJudged(Status::Undecided) => {
-                format!("`{name}` is undecided: {}", crate::sweep::WHY_UNDECIDED)
+                format!("`{name}` is undecided: {WHY_UNDECIDED}")
             }
             Finding::NotJudged(_) => format!("`{name}` was not exercised: no run judged it"),
             Finding::Held if self.limited > 0 || self.recorded.accepts_limits() => {

@@ -4,6 +4,7 @@
 //! exercised also leave the expectation unmet.
 
 use reports::sweep::Expected;
+use reports::violation_sentence;
 use sim_engine::{Exemption, InvariantResult, Outcome, Status, Stopped, ViolationRecord};
 
 use super::names::known;
@@ -242,9 +243,7 @@ fn judge_invariant(
     let name = invariant.name;
     match &invariant.violation {
         Some(violation) if expectation.allows(name, violation) => None,
-        Some(violation) => {
-            Some(format!("`{name}` was violated at {}: {}", violation.at, violation.why))
-        }
+        Some(violation) => Some(violation_sentence(name, violation)),
         None if invariant.status() == Status::Undecided && !names(&expect.may_violate) => {
             let counts = &outcome.measurements.counts;
             Some(match counts.get(LAG_MS) {

@@ -24,7 +24,6 @@ pub(crate) use seed::run_seed;
 pub use seed::{FailingSeed, Reason};
 pub use vary::variations;
 pub use verdict::Extent;
-pub(crate) use verdict::WHY_UNDECIDED;
 pub use workers::{Clock, Done, Workers, cpu_time};
 
 use std::ops::Range;

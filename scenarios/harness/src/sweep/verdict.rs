@@ -2,7 +2,7 @@
 //! and `reaches` to at least one. Counts of operations apply to single runs only, and a step must
 //! have an effect in at least one seed.
 
-use reports::sweep::{Gap, InvariantTally, Judgment, SweepSummary, count};
+use reports::sweep::{Gap, Judgment, SweepSummary, count};
 
 /// The seeds of a summary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,19 +77,11 @@ fn not_run(sweep: &SweepSummary, has_failed: bool, cutoff: Cutoff) -> Vec<String
     sentences
 }
 
-/// A summary does not say which cause it was.
-pub(crate) const WHY_UNDECIDED: &str =
-    "the check used up its budget, or a program's run had a lag or too few successful requests";
-
 /// Invariants that are undecided in some seeds, and runs that a limit has stopped.
 fn undecided(sweep: &SweepSummary) -> Vec<String> {
     let run = count(sweep.seeds.run, "seed");
     let open = sweep.invariants.iter().filter(|invariant| invariant.undecided > 0);
-    let describe = |invariant: &InvariantTally| {
-        let InvariantTally { name, undecided, .. } = invariant;
-        format!("`{name}` is undecided in {undecided} of {run}: {WHY_UNDECIDED}")
-    };
-    let mut sentences: Vec<String> = open.map(describe).collect();
+    let mut sentences: Vec<String> = open.map(|tally| sweep.undecided_sentence(tally)).collect();
     if sweep.limited > 0 {
         let n = sweep.limited;
         sentences.push(format!("{n} of {run} stopped at the limit of events"));
@@ -109,13 +101,10 @@ fn in_every_seed(sweep: &SweepSummary) -> Vec<String> {
         ));
     }
     if let Some(timeout) = &sweep.timed_out {
-        unmet.push(format!("seed {} {}", timeout.first_seed, timeout.message));
+        unmet.push(timeout.timeout_sentence());
     }
     for violation in sweep.violated.iter().filter(|violation| !violation.expected) {
-        let name = &violation.invariant;
-        let n = violation.seeds;
-        let seed = violation.first_seed;
-        unmet.push(format!("`{name}` was violated in {n} of {run}, first in seed {seed}"));
+        unmet.push(sweep.violation_sentence(violation));
     }
     for fact in &sweep.expect.never {
         if sweep.milestones.get(fact).is_some_and(|n| *n > 0) {

@@ -16,7 +16,6 @@ use sim_engine::Duration;
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::args::Format;
 use crate::cli::language::LanguageArguments;
-use crate::cli::program::localize;
 use crate::cli::ranges::SeedRange;
 use crate::cli::{advice, folder, input, progress};
 use crate::scenario::Scenario;
@@ -184,7 +183,7 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
     };
     write(&output, arguments)?;
     let out = match arguments.format {
-        Format::Text => localize(&output.text(arguments.detail == Detail::Full)),
+        Format::Text => output.text(arguments.detail == Detail::Full),
         Format::Json => output.json(),
     };
     Ok(Answer { out, code: if output.passes() { MET } else { UNMET }, ..Answer::default() })

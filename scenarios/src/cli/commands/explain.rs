@@ -13,7 +13,7 @@ use crate::cli::glossary::{self, Term, is_chinese, plain};
 use crate::cli::index::Indexed;
 use crate::cli::meaning::{self, Meaning, label};
 use crate::cli::output::wrapped;
-use crate::cli::program::localize;
+use crate::cli::program::fill_name;
 use crate::cli::reference::Page;
 use crate::cli::reference::search::{self, Found};
 use crate::cli::{index, reference};
@@ -56,7 +56,7 @@ pub(crate) fn answer(arguments: &ExplainArguments) -> Result<Answer, Problem> {
             Err(problem) => return refusal(problem),
         }
     }
-    Ok(Answer { out: localize(&texts.join("\n")), ..Answer::default() })
+    Ok(Answer { out: texts.join("\n"), ..Answer::default() })
 }
 
 /// Everything that has this name.
@@ -93,7 +93,7 @@ fn related(words: &[String], pages: &[Page]) -> Result<Vec<String>, Problem> {
     let found = if is_misspelled { None } else { index::search(words, None).ok() };
     let Some(found) = found else {
         let hint = hint.or_else(|| similar_terms(&name));
-        let hint = hint.unwrap_or_else(|| "`partitura explain` lists names".to_owned());
+        let hint = hint.unwrap_or_else(|| fill_name(&label("`partitura explain` lists names")));
         return Err(Problem::new(format!("unknown name `{name}`")).hint(hint));
     };
     let scenarios = found.iter().take(SCENARIOS_MAX).map(|one| of_scenario(one).text());

@@ -10,6 +10,7 @@ use partitura::explore::{Explored, Found, Search};
 use partitura::failure::entries;
 use partitura::sweep::{Clock, Workers, cpu_time, guarded};
 use reports::lang::{invariant_titles, padded, translate, wrap_columns};
+use reports::program::PROGRAM;
 use reports::sweep::{Judgment, Seconds};
 use serde_json::{Value, json};
 
@@ -19,7 +20,6 @@ use crate::cli::commands::shrink::write;
 use crate::cli::language::LanguageArguments;
 use crate::cli::mishaps::Mishaps;
 use crate::cli::names::{MutantName, ScenarioName};
-use crate::cli::program::localize;
 use crate::cli::ranges::{Shard, budget};
 use crate::cli::{advice, command, folder, input, interrupt, output, progress};
 use crate::scenario::Scenario;
@@ -147,9 +147,7 @@ pub(crate) fn answer(arguments: &ExploreArguments) -> Result<Answer, Problem> {
     };
     let label = scenario.label();
     let out = match arguments.format {
-        Format::Text => {
-            localize(&all.iter().map(|done| done.text(&label)).collect::<Vec<_>>().join("\n"))
-        }
+        Format::Text => all.iter().map(|done| done.text(&label)).collect::<Vec<_>>().join("\n"),
         Format::Json => {
             output::pretty(&all.iter().map(|done| done.json(&label)).collect::<Value>())
         }
@@ -264,9 +262,9 @@ impl Done<'_> {
             let mut details = explored.schedule(&found.faults);
             details.push(format!("at {}: {}", found.violation.at, found.violation.why));
             details.extend(found.violation.exemption.map(|limit| format!("known limit: {limit}")));
-            let path = file.map(|file| command::quoted(&file.display().to_string()));
-            details.extend(path.map(|path| format!("partitura replay {path}")));
             lines.extend(details.iter().map(|line| indented(6, line)));
+            let path = file.map(|file| command::quoted(&file.display().to_string()));
+            lines.extend(path.map(|path| format!("      {PROGRAM} replay {path}")));
         }
         lines.push(String::new());
         let time = ("CPU time", format!("{} s", Seconds(self.cpu)));

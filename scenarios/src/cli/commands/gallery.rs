@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use partitura::document::Problem;
+use reports::program::PROGRAM;
 
 use crate::catalog;
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
@@ -34,7 +35,7 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
         && !arguments.words.iter().any(|word| word == lesson.name)
     {
         let what = format!("`{}` is a lesson, but the first argument is the folder", lesson.name);
-        let hint = format!("write `partitura gallery site {}`", lesson.name);
+        let hint = format!("write `{PROGRAM} gallery site {}`", lesson.name);
         return Err(Problem::new(what).hint(hint));
     }
     let translations = arguments.language.load()?;

@@ -7,6 +7,7 @@ use std::io::IsTerminal;
 
 use partitura::document::{Problem, quoted};
 use reports::lang::{current, translate};
+use reports::program::PROGRAM;
 use serde::Serialize;
 
 use crate::cli::answer::Answer;
@@ -15,7 +16,7 @@ use crate::cli::course::{CHAPTERS, Purpose};
 use crate::cli::glossary::{self, is_chinese};
 use crate::cli::index::Indexed;
 use crate::cli::meaning::{chinese, label};
-use crate::cli::program::localize;
+use crate::cli::program::fill_name;
 use crate::cli::{BAD_INPUT, index, output};
 use crate::registry;
 
@@ -75,7 +76,8 @@ fn with_hint(problem: Problem, arguments: &ListArguments) -> Problem {
         return problem;
     }
     let terms = if arguments.family.is_none() { similar_terms(&text) } else { None };
-    problem.hint(terms.unwrap_or_else(|| "`partitura list` lists the chapters".to_owned()))
+    let chapters = || fill_name(&label("`partitura list` lists the chapters"));
+    problem.hint(terms.unwrap_or_else(chapters))
 }
 
 /// A hint with the terms that have the most Chinese characters in common with a text.
@@ -142,15 +144,15 @@ fn overview(all: &[Indexed]) -> String {
             let _infallible = writeln!(out, "  {}: {}", lesson.name, translate(&lesson.title));
         }
     }
-    for (command, purpose) in [
-        ("partitura NAME", "runs a scenario and draws its figure"),
-        ("partitura list --family NAME", "lists a family with its variants"),
-        ("partitura list WORD", "searches titles and lessons"),
-        ("partitura list --all", "lists everything"),
+    for (arguments, purpose) in [
+        ("NAME", "runs a scenario and draws its figure"),
+        ("list --family NAME", "lists a family with its variants"),
+        ("list WORD", "searches titles and lessons"),
+        ("list --all", "lists everything"),
     ] {
-        let _infallible = writeln!(out, "{command:34}  {}", translate(purpose));
+        let _infallible = writeln!(out, "{PROGRAM} {arguments:24}  {}", translate(purpose));
     }
-    localize(&out)
+    out
 }
 
 fn line(one: Indexed) -> Line {

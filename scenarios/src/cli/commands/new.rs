@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use clap::Args;
 use partitura::document::{Problem, STDIN, suggest};
 use partitura::output::command::quoted;
+use reports::program::PROGRAM;
 
 use crate::cli::answer::{Answer, io_problem};
 use crate::cli::files::Drafts;
-use crate::cli::program::localize;
 use crate::cli::{glossary, index};
 use crate::family::TEMPLATES;
 
@@ -36,7 +36,7 @@ pub(crate) fn answer(arguments: &NewArguments) -> Result<Answer, Problem> {
     let mut drafts = Drafts::default();
     drafts.add(&file, text).map_err(|error| io_problem(&file, &error))?;
     drafts.keep().map_err(|(path, error)| io_problem(&path, &error))?;
-    let out = localize(&format!("Wrote {name}. Run it:\n  partitura {}\n", quoted(&name)));
+    let out = format!("Wrote {name}. Run it:\n  {PROGRAM} {}\n", quoted(&name));
     Ok(Answer { out, ..Answer::default() })
 }
 

@@ -12,6 +12,7 @@ use partitura::sweep::{
     Clock, Extent, Kept, Reason, Sweep, Workers, guarded, panics_are_results, run_all,
 };
 use reports::Report;
+use reports::program::as_called;
 use reports::sweep::{Operations, Replayed, SweepSummary, Violated, count};
 
 use crate::cli::advice;
@@ -20,7 +21,6 @@ use crate::cli::commands::replay::report_of_failure;
 use crate::cli::commands::summaries::{Swept, add_files, remove_results};
 use crate::cli::commands::sweep_report::write_report;
 use crate::cli::mishaps::Mishaps;
-use crate::cli::program::localize;
 use crate::cli::ranges::{SeedRange, Shard, budget};
 use crate::cli::records::{self, Records};
 use crate::cli::{command, files, folder, interrupt, unjudged};
@@ -214,7 +214,7 @@ fn announce_long_failures(summaries: &[SweepSummary]) -> bool {
     let mut has_any = false;
     for Violated { invariant, command, .. } in violations.filter(|violated| !violated.expected) {
         let note = format!("`{invariant}` is violated; writing the files of this long run");
-        crate::cli::progress::note(&format!("note: {note}:\n  {}", localize(command)));
+        crate::cli::progress::note(&format!("note: {note}:\n  {}", as_called(command)));
         has_any = true;
     }
     has_any

@@ -11,6 +11,7 @@ use partitura::failure::{
 use partitura::sweep::{Workers, panics_are_results};
 use reports::Report;
 use reports::lang::translate;
+use reports::program::{PROGRAM, as_called};
 use reports::sweep::Judgment;
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
@@ -21,7 +22,6 @@ use crate::cli::exports::{Kind, draft_exports, draft_pictures, exports, light_fi
 use crate::cli::files::{self, Files};
 use crate::cli::language::LanguageArguments;
 use crate::cli::mishaps::Mishaps;
-use crate::cli::program::localize;
 use crate::cli::{command, folder, input, output};
 use crate::scenario::Scenario;
 
@@ -97,7 +97,7 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
             reports[0].files.clear();
         } else if recheck.nearby().is_some() {
             let file = command::quoted(&folder.join(NEARBY).display().to_string());
-            mishaps.note(&format!("hint: `partitura shrink {file}` minimizes the nearby run\n"));
+            mishaps.note(&format!("hint: `{PROGRAM} shrink {file}` minimizes the nearby run\n"));
         }
     }
     mishaps.keep(drafts.keep().map_err(|(path, error)| io_problem(&path, &error)));
@@ -112,7 +112,7 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
             for sentence in &sentences {
                 let _infallible = writeln!(text, "{}", translate(sentence));
             }
-            (localize(&text), String::new())
+            (text, String::new())
         }
     };
     Ok(mishaps.report(Answer { out, notes, code }))
@@ -127,7 +127,7 @@ fn changes_since(arguments: &ReplayArguments, failure: &Failure) -> String {
     if sets.is_empty() {
         return String::new();
     }
-    let command = changed_command(&arguments.file, &sets);
+    let command = as_called(&changed_command(&arguments.file, &sets));
     format!("hint: the settings of the scenario have changed; `test` replays `{command}`\n")
 }
 
@@ -176,7 +176,7 @@ fn conclude(
         let why = "it must run to its end, without a mutant and without a violation";
         mishaps.keep::<()>(Err(Problem::new(format!("`{file}` is not accepted: {why}"))));
     } else if recheck.awaits_acceptance() {
-        let command = accept_command(file, &arguments.sets);
+        let command = as_called(&accept_command(file, &arguments.sets));
         mishaps.note(&if recheck.still_violates() {
             format!("hint: `--set` tries other settings; `{command}` makes it a known failure\n")
         } else {

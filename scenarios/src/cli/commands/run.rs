@@ -7,6 +7,7 @@ use partitura::document::Problem;
 use partitura::run::{Prepared, abridged, prepare, recorded};
 use reports::comparison::{Compared, Comparison};
 use reports::lang::translate;
+use reports::program::{PROGRAM, as_called};
 use reports::{Report, Story};
 use sim_engine::Stopped;
 
@@ -28,8 +29,8 @@ use crate::scenario::{Randomized, randomized};
 
 pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
     let Some(argument) = arguments.argument() else {
-        let hint = "`partitura list` lists scenarios; `partitura split-brain` runs one";
-        return Err(Problem::new("no scenario is given").hint(hint.to_owned()));
+        let hint = format!("`{PROGRAM} list` lists scenarios; `{PROGRAM} split-brain` runs one");
+        return Err(Problem::new("no scenario is given").hint(hint));
     };
     let original =
         input::scenario(argument).map_err(|problem| suggest_command(argument, problem))?;
@@ -159,7 +160,8 @@ fn unwritten(reports: &[Report], problem: &Problem) -> Answer {
     let mut notes = String::new();
     for report in reports.iter().filter(|report| !report.is_met()) {
         let unmet = report.unmet.join("; ");
-        let _infallible = writeln!(notes, "{}: {unmet}\n    {}", report.system, report.command);
+        let command = as_called(&report.command);
+        let _infallible = writeln!(notes, "{}: {unmet}\n    {command}", report.system);
     }
     Answer { notes: format!("{notes}error: {problem}\n"), code: UNMET, ..Answer::default() }
 }

@@ -15,7 +15,6 @@ use crate::cli::chart_figure::Charted;
 use crate::cli::column::Column;
 use crate::cli::exports::{Kind, choose_picture, draft_pictures, light_figure};
 use crate::cli::files::{Drafts, Files};
-use crate::cli::program::localize;
 use crate::cli::{advice, charts, comparison, output, premise};
 use crate::compare::compared;
 use crate::scenario::{Randomized, Scenario};
@@ -141,21 +140,12 @@ impl<'a> Runs<'a> {
         match self.arguments.format {
             Printed::Json if measured.is_empty() => output::outcomes(&self.reports),
             Printed::Json => comparison::json(measured),
-            Printed::Text if self.declared.is_empty() => localize(&text(
-                self.scenario,
-                &self.reports,
-                stories,
-                measured,
-                folder,
-                self.is_lesson,
-            )),
-            Printed::Text => localize(&charts::text(
-                self.scenario,
-                &self.declared,
-                &self.reports,
-                folder,
-                self.is_lesson,
-            )),
+            Printed::Text if self.declared.is_empty() => {
+                text(self.scenario, &self.reports, stories, measured, folder, self.is_lesson)
+            }
+            Printed::Text => {
+                charts::text(self.scenario, &self.declared, &self.reports, folder, self.is_lesson)
+            }
         }
     }
 }

@@ -10,6 +10,7 @@ use partitura::file::words::{action, when};
 use partitura::file::{Named, current_name, is_failure_file};
 use partitura::run::{Prepared, prepare, run};
 use partitura::sweep::{Clock, Workers, guarded};
+use reports::program::{PROGRAM, as_called};
 use serde::Serialize;
 use sim_engine::{Outcome, Recording, Stopped, ViolationRecord};
 
@@ -18,7 +19,6 @@ use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Format, ShrinkArguments};
 use crate::cli::commands::replay::{recurring, report_of_failure};
 use crate::cli::mishaps::Mishaps;
-use crate::cli::program::localize;
 use crate::cli::{command, files, folder, input, interrupt, output};
 use crate::scenario::Scenario;
 use crate::scenario::randomized;
@@ -87,7 +87,7 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
                 began.elapsed().as_secs(),
                 began.elapsed().subsec_millis() / 100
             );
-            localize(&in_words(&failure, dropped_mutant, &time, is_written.then_some(&file))?)
+            in_words(&failure, dropped_mutant, &time, is_written.then_some(&file))?
         }
     };
     Ok(mishaps.report(Answer { out, notes, code: MET }))
@@ -116,7 +116,7 @@ fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, Answer>, 
     let scenario = input::scenario(&arguments.name)?.with_sets(&arguments.sets)?;
     let Some(seed) = arguments.seed else {
         return Err(Problem::new("`--seed N` is missing")
-            .hint("`partitura sweep` finds seeds that violate an invariant".to_owned()));
+            .hint(format!("`{PROGRAM} sweep` finds seeds that violate an invariant")));
     };
     let systems = match &arguments.system {
         Some(system) => vec![system.as_str()],
@@ -262,10 +262,10 @@ fn in_words(
             before.nodes
         );
     }
-    let Some(file) = file else { return Ok(format!("{out}  {}\n", failure.command)) };
+    let Some(file) = file else { return Ok(format!("{out}  {}\n", as_called(&failure.command))) };
     let _infallible = writeln!(
         out,
-        "  {} {}\n  partitura replay {}",
+        "  {} {}\n  {PROGRAM} replay {}",
         file.display(),
         file.with_extension("svg").display(),
         command::quoted(&file.display().to_string())

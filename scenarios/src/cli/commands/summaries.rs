@@ -6,6 +6,7 @@ use std::path::{Component, Path, PathBuf};
 
 use partitura::document::{Document, Problem, was_read};
 use partitura::failure::BYTES_MAX;
+use reports::program::PROGRAM;
 use reports::sweep;
 use reports::sweep::{FORMAT, Judgment, Seeds, SweepSummary, replayed};
 use serde_json::Value;
@@ -15,7 +16,6 @@ use crate::cli::args::Format;
 use crate::cli::commands::verdict::Verdict;
 use crate::cli::mishaps::Mishaps;
 use crate::cli::old_summary::OLD_FORMAT;
-use crate::cli::program::localize;
 use crate::cli::{files, input, interrupt, old_summary, output, records};
 
 /// A bug in this program.
@@ -132,7 +132,7 @@ impl Printing {
             return String::new();
         }
         summarize(std::env::var_os("GITHUB_STEP_SUMMARY"), summaries);
-        sweep::annotations(&localized(summaries))
+        sweep::annotations(summaries)
     }
 }
 
@@ -231,9 +231,9 @@ pub(super) fn printed(
             json(&swept.summaries)
         }
         Format::Text if located.len() > printed_max || replayed(located).next().is_some() => {
-            localize(&Verdict::of(located).text())
+            Verdict::of(located).text()
         }
-        Format::Text => localize(&located.iter().map(output::sweep).collect::<Vec<_>>().join("\n")),
+        Format::Text => located.iter().map(output::sweep).collect::<Vec<_>>().join("\n"),
     };
     let code = printing.code(swept, &mut mishaps);
     mishaps.report(Answer { out, notes, code })
@@ -251,15 +251,6 @@ pub(super) fn locate_failures(
         *failure = path.map_or_else(|| failure.clone(), |path| path.display().to_string());
     }
     located
-}
-
-/// Annotations escape line breaks: their commands cannot be found in the text afterwards.
-fn localized(summaries: &[SweepSummary]) -> Vec<SweepSummary> {
-    let mut summaries = summaries.to_vec();
-    for violation in summaries.iter_mut().flat_map(|summary| &mut summary.violated) {
-        violation.command = localize(&violation.command);
-    }
-    summaries
 }
 
 /// Adds a table to the page of the workflow run; a failure to do so is ignored.
@@ -297,7 +288,7 @@ pub(super) fn parse_summaries(file: &str, value: Value) -> Result<Vec<SweepSumma
         Some(OLD_FORMAT) => parse(old_summary::upgrade(value)).map_err(problem),
         Some(other) => Err(problem(format!("unsupported format `{other}`; expected `{FORMAT}`"))),
         None => Err(problem("not the summary of a sweep".to_owned())
-            .hint("`partitura sweep` writes it to `summary.json`".to_owned())),
+            .hint(format!("`{PROGRAM} sweep` writes it to `summary.json`"))),
     };
     list.into_iter().map(summary).collect()
 }

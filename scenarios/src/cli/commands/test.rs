@@ -17,7 +17,6 @@ use crate::cli::commands::plan::{Case, Limits, Plan};
 use crate::cli::commands::summaries::{Printing, is_on_github, locate_failures};
 use crate::cli::commands::verdict::Verdict;
 use crate::cli::mishaps::Mishaps;
-use crate::cli::program::localize;
 use crate::cli::ranges::SeedRange;
 use crate::cli::{folder, index, input, output};
 use crate::scenario::Scenario;
@@ -87,7 +86,7 @@ pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
     let verdict = Verdict::of(&located).with_input(account);
     let out = match printing.format {
         Format::Json => output::pretty(&verdict),
-        Format::Text => localize(&verdict.text()),
+        Format::Text => verdict.text(),
     };
     let code = printing.code(&swept, &mut mishaps);
     Ok(mishaps.report(Answer { out, notes, code }))

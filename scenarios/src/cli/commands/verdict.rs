@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use reports::lang::translate;
+use reports::program::as_called;
 use reports::sweep::{Judgment, Replayed, SweepSummary, count, replayed};
 use serde::Serialize;
 
@@ -103,6 +104,7 @@ impl Verdict {
         for Finding { name, why, command, is_undecided, .. } in &self.problems {
             let sign = if *is_undecided { '?' } else { '✕' };
             let why = why.join("; ");
+            let command = as_called(command);
             let _infallible = writeln!(out, "{sign} {name}: {}\n    {command}", translate(&why));
         }
         out.extend(self.input.as_ref().map(Account::text));

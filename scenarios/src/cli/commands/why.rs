@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use partitura::document::Problem;
 use partitura::failure::curve;
 use partitura::sweep::Workers;
+use reports::program::PROGRAM;
 
 use crate::cli::advice;
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
@@ -61,7 +62,7 @@ pub(crate) fn answer(arguments: &WhyArguments) -> Result<Answer, Problem> {
         notes = format!("{notes}figure: {}\n", folder.join("why.svg").display());
     }
     if failure.shrunk.is_none() {
-        let shrink = format!("partitura shrink {}", command::quoted(&arguments.file));
+        let shrink = format!("{PROGRAM} shrink {}", command::quoted(&arguments.file));
         notes = format!("{notes}hint: the curve of a minimized run is clearer: `{shrink}`\n");
     }
     let out = match arguments.format {

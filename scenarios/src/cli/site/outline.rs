@@ -6,6 +6,7 @@ use std::path::Path;
 use partitura::check::{is_path, read};
 use partitura::document::Problem;
 use reports::lang::{self, translate};
+use reports::program::PROGRAM;
 
 use super::markdown;
 use crate::cli::course::Purpose;
@@ -92,7 +93,7 @@ impl Outline {
         }
         if matching.is_empty() {
             let what = "only test cases match, and the gallery draws lessons";
-            let hint = "`partitura list --all` has their names; a name selects any".to_owned();
+            let hint = format!("`{PROGRAM} list --all` has their names; a name selects any");
             return Err(Problem::new(what).hint(hint));
         }
         matching.sort_by_key(|found| found.purpose);

@@ -7,6 +7,7 @@ use std::time::Duration;
 use history_checkers::{Check, ClientHistory, Completion, Consistency, Isolation, Model, Verdict};
 use partitura::document::{Problem, suggest};
 use reports::history::{HistoryReport, IsolationReport, Remarks};
+use reports::program::PROGRAM;
 
 use super::output::Report;
 use super::{CheckHistoryArguments, Clock, hints};
@@ -69,14 +70,15 @@ impl Case<'_> {
             Problem::new(format!("the model `{model}` has no consistency level `{name}`"))
                 .hint(hint.to_owned())
         };
-        let hint =
-            "`partitura check-history --help` lists the levels with and without transactions";
+        let hint = format!(
+            "`{PROGRAM} check-history --help` lists the levels with and without transactions"
+        );
         if let Some(model) = reading.workload.model() {
-            let level = Consistency::named(name).ok_or_else(|| unfit(hint))?;
+            let level = Consistency::named(name).ok_or_else(|| unfit(&hint))?;
             return self.judge_objects(reading, origins, model, level);
         }
         let report = if reading.workload.has_transactions() {
-            let level = isolation(name).ok_or_else(|| unfit(hint))?;
+            let level = isolation(name).ok_or_else(|| unfit(&hint))?;
             self.judge_transactions(reading, level)
         } else if self.arguments.consistency.is_none() {
             self.judge_requests(reading, origins)

@@ -145,7 +145,7 @@ pub(crate) fn answer(arguments: &CheckHistoryArguments) -> Result<Answer, Proble
     let out = match (printed, arguments.format) {
         (Some((kind, _)), _) => kind.render(&report),
         (None, Format::Json) => Kind::Json.render(&report),
-        (None, Format::Text) => crate::cli::program::localize(&report.text()),
+        (None, Format::Text) => report.text(),
     };
     let code = match report.verdict() {
         Verdict::Legal => MET,

@@ -13,6 +13,7 @@ use partitura::document::{Problem, compact};
 use partitura::file::EXTERNAL;
 use partitura::run::prepare;
 use partitura::sweep::Workers;
+use reports::program::PROGRAM;
 use sim_engine::{Duration, PerMillion};
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
@@ -176,8 +177,8 @@ pub(crate) fn answer(arguments: &NodeArguments) -> Result<Answer, Problem> {
         let file = command::quoted(&origin);
         let next = match answer.code {
             _ if !is_saved => format!("`--save {file}` writes the scenario that repeats this run"),
-            UNMET => format!("`partitura shrink {file} --seed {seed}` minimizes a violation"),
-            _ => format!("`partitura sweep {file} --seeds 20` runs more seeds"),
+            UNMET => format!("`{PROGRAM} shrink {file} --seed {seed}` minimizes a violation"),
+            _ => format!("`{PROGRAM} sweep {file} --seeds 20` runs more seeds"),
         };
         let _infallible = writeln!(answer.notes, "hint: {next}");
     }

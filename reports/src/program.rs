@@ -1,0 +1,37 @@
+//! The name that printed commands begin with, so that they work when copied.
+//!
+//! Files and JSON always contain [`NAME`]: their bytes do not depend on how the program was called.
+
+use std::fmt;
+use std::sync::OnceLock;
+
+/// The first word of a stored command.
+pub const NAME: &str = "partitura";
+
+/// The beginning of a command that is only printed: `format!("{PROGRAM} list")`.
+pub static PROGRAM: Called = Called(OnceLock::new());
+
+/// The name that the program was called by; [`NAME`] until it is set.
+#[derive(Debug)]
+pub struct Called(OnceLock<String>);
+
+impl Called {
+    /// Sets the name, unless it has been set before. Returns the name that applies.
+    pub fn set(&self, name: String) -> &str {
+        self.0.get_or_init(|| name)
+    }
+}
+
+impl fmt::Display for Called {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.0.get().map_or(NAME, String::as_str))
+    }
+}
+
+/// A stored command as it is printed. One of another program, such as `cargo test`, stays as it is.
+pub fn as_called(command: &str) -> String {
+    match command.split_once(' ') {
+        Some((NAME, arguments)) => format!("{PROGRAM} {arguments}"),
+        _ => command.to_owned(),
+    }
+}

@@ -1,0 +1,49 @@
+//! The entries of `unmet` that belong to an invariant or a seed. They are worded only here and in
+//! `gaps`, so that a report finds the entry of a value without parsing any.
+
+use super::gaps::Gap;
+use super::summary::{Aborted, InvariantTally, SweepSummary, Violated};
+use super::text::count;
+
+/// Why an invariant can be undecided. A summary does not say which cause it was.
+pub const WHY_UNDECIDED: &str =
+    "the check used up its budget, or a program's run had a lag or too few successful requests";
+
+impl Aborted {
+    /// The entry for seeds that exceeded their time limit.
+    #[doc(hidden)]
+    pub fn timeout_sentence(&self) -> String {
+        format!("seed {} {}", self.first_seed, self.message)
+    }
+}
+
+impl SweepSummary {
+    /// The entry for an unexpected violation.
+    #[doc(hidden)]
+    pub fn violation_sentence(&self, violation: &Violated) -> String {
+        let Violated { invariant, seeds, first_seed, .. } = violation;
+        let run = count(self.seeds.run, "seed");
+        format!("`{invariant}` was violated in {seeds} of {run}, first in seed {first_seed}")
+    }
+
+    /// The entry for an invariant that is undecided in some seeds.
+    #[doc(hidden)]
+    pub fn undecided_sentence(&self, tally: &InvariantTally) -> String {
+        let InvariantTally { name, undecided, .. } = tally;
+        let run = count(self.seeds.run, "seed");
+        format!("`{name}` is undecided in {undecided} of {run}: {WHY_UNDECIDED}")
+    }
+
+    /// The entries that belong to an invariant, the most serious first.
+    pub(super) fn unmet_of(&self, tally: &InvariantTally) -> Vec<String> {
+        let name = &tally.name;
+        let violations = self.violated.iter().filter(|violation| violation.invariant == *name);
+        let mut entries: Vec<String> =
+            violations.map(|violation| self.violation_sentence(violation)).collect();
+        let gaps = [Gap::NotViolated, Gap::NotExercised, Gap::Suspended];
+        entries.extend(gaps.map(|gap| gap(name.clone()).to_string()));
+        entries.push(self.undecided_sentence(tally));
+        entries.retain(|entry| self.unmet.contains(entry));
+        entries
+    }
+}
