@@ -16,6 +16,7 @@ pub use nodes::{NodeFile, nodes_of};
 pub(crate) use rules::check_delay;
 pub(crate) use topology::{check_links, topology};
 
+use reports::program::PROGRAM;
 use serde_json::Value;
 
 use crate::document::{BYTES_MAX, Document, Editor, Path, Problem, STDIN, suggest};
@@ -56,15 +57,16 @@ impl Registry {
             if is_failure_file(&text) {
                 let what = "this is a failure file, not a scenario";
                 let problem = Problem { origin: Some(base.to_owned()), ..Problem::new(what) };
-                return Err(problem.hint(format!("run it with `partitura replay {base}`")));
+                return Err(problem.hint(format!("run it with `{PROGRAM} replay {base}`")));
             }
             (base.to_owned(), text)
         } else {
             let found =
                 self.catalog().iter().find(|entry| entry.name == base).ok_or_else(|| {
                     let names = self.catalog().iter().map(|entry| entry.name);
-                    Problem::new(format!("no scenario is called `{base}`"))
-                        .hint(suggest(base, names).or(Some("`partitura list` lists them".into())))
+                    let hint = suggest(base, names);
+                    let hint = hint.unwrap_or_else(|| format!("`{PROGRAM} list` lists them"));
+                    Problem::new(format!("no scenario is called `{base}`")).hint(hint)
                 })?;
             (format!("{base}.json"), found.text.to_owned())
         };
@@ -222,6 +224,26 @@ impl Scenario {
             variant.variant.iter().flat_map(|variant| variant.set.keys().cloned()).collect();
         let argument = self.argument.clone();
         Self { variant: None, argument, drawn, ..variant }
+    }
+
+    /// Drops the changes of the variants, except those of `kept`. They can be most of the
+    /// file, which a seed with random settings copies and checks many times.
+    pub(crate) fn without_unused_variants(mut self, kept: Option<&str>) -> Self {
+        for (index, variant) in self.file.variants.iter_mut().enumerate() {
+            if kept != Some(variant.name.as_str()) {
+                variant.set.clear();
+                self.document.value["variants"][index]["set"] = serde_json::json!({});
+            }
+        }
+        self
+    }
+
+    /// Undoes [`Self::without_unused_variants`].
+    pub(crate) fn restore_variants(&mut self, original: &Self) {
+        if let Some(variants) = original.value().get("variants") {
+            self.document.value["variants"] = variants.clone();
+            self.file.variants.clone_from(&original.file.variants);
+        }
     }
 
     /// The scenario with changed fields.

@@ -41,6 +41,7 @@ pub(crate) use prepared::run_with_deviations;
 pub use prepared::{Prepared, Run, prepare, run};
 pub(crate) use protocol::Fork;
 pub use protocol::{Built, Draft, Drawn, Entry, Logs, Timetable, Words};
+pub(crate) use randomize::randomized_without_variants;
 pub use randomize::{Randomized, randomized};
 pub use registry::{CatalogEntry, Registry};
 pub use report::{recorded, report};

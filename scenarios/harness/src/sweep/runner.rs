@@ -9,7 +9,7 @@ use super::Sweep;
 use super::seed::{Abort, SeedResult, run_seed};
 use crate::check::Scenario;
 use crate::document::Problem;
-use crate::run::{Prepared, prepare, randomized};
+use crate::run::{Prepared, prepare, randomized_without_variants};
 
 /// Runs one seed.
 pub(super) type Runner = Box<dyn Fn(u64) -> SeedResult>;
@@ -66,7 +66,12 @@ impl Source {
         if !self.randomizes {
             return run_seed(prepared, seed);
         }
-        let drawn = match randomized(&self.scenario, &self.system, self.mutant.as_deref(), seed) {
+        let drawn = match randomized_without_variants(
+            &self.scenario,
+            &self.system,
+            self.mutant.as_deref(),
+            seed,
+        ) {
             Ok(drawn) => drawn.prepared,
             Err(problem) => {
                 return SeedResult { seed, end: Err(Abort::Panic(problem.to_string())) };

@@ -59,6 +59,18 @@ pub fn randomized(
     mutant: Option<&str>,
     seed: u64,
 ) -> Result<Randomized, Problem> {
+    let mut drawn = randomized_without_variants(scenario, system, mutant, seed)?;
+    drawn.scenario.restore_variants(scenario);
+    Ok(drawn)
+}
+
+/// The same for a caller that only runs the seed.
+pub(crate) fn randomized_without_variants(
+    scenario: &Scenario,
+    system: &str,
+    mutant: Option<&str>,
+    seed: u64,
+) -> Result<Randomized, Problem> {
     if scenario.file.chaos.is_none() {
         let what = format!("`{}` has no random faults", scenario.name());
         let hint = "`--randomize` requires a scenario with `chaos`, such as `raft-chaos`";
@@ -90,8 +102,11 @@ fn draw(request: Request<'_>, strict: Option<&'static Strict>) -> Result<Randomi
     let mut rng = Rng::new(seed, RngPurpose::Settings, 0);
     let is_restricted = strict.is_some_and(|strict| strict.faults.is_some());
     let varied = if is_restricted { None } else { variant::draw(scenario, own, &mut rng) };
-    let of_variant = varied.iter().flat_map(|varied| varied.changes.iter().cloned());
-    let scenario = varied.as_ref().map_or(scenario, |varied| &varied.scenario);
+    let varied = varied.unwrap_or_else(|| variant::Varied {
+        scenario: scenario.clone().without_unused_variants(None),
+        changes: Vec::new(),
+    });
+    let scenario = &varied.scenario;
     let chaos = scenario.file.chaos.as_ref().expect("only variants with random faults are drawn");
     let mut draw = Draw {
         scenario,
@@ -129,7 +144,7 @@ fn draw(request: Request<'_>, strict: Option<&'static Strict>) -> Result<Randomi
         prepared.strict = strict;
         prepared.expectation =
             prepared.expectation.with_random_settings(&prepared.exemptions, strict);
-        let changes = of_variant.clone().chain(changes).collect();
+        let changes = varied.changes.iter().cloned().chain(changes).collect();
         Ok(Randomized { scenario, prepared, changes })
     };
     let attempts = if strict.is_some() { STRICT_ATTEMPTS } else { ATTEMPTS };

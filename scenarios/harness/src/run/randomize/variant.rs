@@ -25,7 +25,8 @@ pub(super) fn draw(scenario: &Scenario, own: &Prepared, rng: &mut Rng) -> Option
     if variant.mutant.is_some() || variant.set.keys().any(|path| scenario.is_overridden(path)) {
         return None;
     }
-    let varied = scenario.clone().at_variant(&variant.name).ok()?;
+    let varied = scenario.clone().without_unused_variants(Some(&variant.name));
+    let varied = varied.at_variant(&variant.name).ok()?.without_unused_variants(None);
     let prepared = prepare(&varied, &own.system, None).ok()?;
     let fits = varied.file.chaos.is_some()
         && !varied.is_slow()
