@@ -22,3 +22,4 @@ mod raft_tables;
 mod reads;
 mod redis_sentinel;
 mod scripts;
+mod zab_steps;

@@ -1,6 +1,7 @@
 //! A coordinator: it collects votes, decides, and sends the decision until it is acknowledged.
 #![warn(clippy::wildcard_enum_match_arm, reason = "a step considers every message and event")]
 
+mod consistency;
 mod deciding;
 mod inquiry;
 mod last_agent;
@@ -116,6 +117,10 @@ impl Coordinator {
 
     /// Handles one event.
     pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event<CommitNode>, out: &mut Out) {
+        // Timeouts are rare, and occur in each phase.
+        if let Event::Timer(Alarm::Votes(txn) | Alarm::Resend(txn) | Alarm::Collect(txn)) = &event {
+            self.assert_consistent(cx, *txn);
+        }
         match event {
             Event::Started => self.recover(cx, out),
             Event::Message { from, message } => self.on_message(cx, from, message, out),

@@ -49,5 +49,8 @@ impl Coordinator {
                 }
             }
         }
+        for (txn, _) in open.iter() {
+            self.assert_consistent(cx, txn);
+        }
     }
 }

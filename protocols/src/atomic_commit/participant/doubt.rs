@@ -210,6 +210,7 @@ impl Participant {
 
     /// Evaluates the replies: all have arrived, or the timeout for them is over.
     pub(super) fn on_collected(&mut self, cx: &mut Cx<'_>, txn: Txn, out: &mut Out) {
+        self.assert_inquiry_has_own_state(cx, txn);
         let Some(prepared) = self.log.doubts.get(txn).map(|d| Arc::clone(&d.prepared)) else {
             return;
         };

@@ -1,6 +1,7 @@
 //! A participant: it takes locks, votes, and applies the decision.
 #![warn(clippy::wildcard_enum_match_arm, reason = "a step considers every message and event")]
 
+mod consistency;
 mod decision;
 mod doubt;
 mod last_agent;
@@ -92,6 +93,9 @@ impl Participant {
 
     /// Handles one event.
     pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event<CommitNode>, out: &mut Out) {
+        if matches!(event, Event::Timer(Alarm::Lock(_) | Alarm::Doubt(_))) {
+            self.assert_waits_have_causes(cx);
+        }
         match event {
             Event::Started => self.recover(cx, out),
             Event::Message { from, message } => self.on_message(cx, from, message, out),
@@ -276,6 +280,7 @@ impl Participant {
         let txn = plan.txn;
         let is_locked = |key: Key| self.locks.of(key).is_some_and(|lock| lock.holder == Some(txn));
         assert!(changes.iter().all(|it| is_locked(it.key)), "a prepared change holds its lock");
+        assert!(!self.read_only, "a read-only participant prepares no change");
         let pending = self.pending.remove(txn);
         let is_pre_commit = pending.is_some_and(|pending| pending.pre_commit);
         let value = changes.first().map(|change| change.redo);

@@ -184,6 +184,7 @@ impl Server {
             out.emit(Fact::LogTruncated { from: keep + 1, to: last, dropped, leader });
             // A removed entry can be the configuration in effect (dissertation §4.1).
             self.note_truncated_members(cx, keep, out);
+            self.assert_members(cx);
         }
         self.raise_commit(cx, commit, out);
         // A repeated message must not append its entries twice (§5.5).

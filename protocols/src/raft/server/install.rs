@@ -22,7 +22,7 @@ impl Server {
         }
     }
 
-    fn snapshot_index(&self) -> u64 {
+    pub(super) fn snapshot_index(&self) -> u64 {
         self.durable.snapshot.as_ref().map_or(0, |snapshot| snapshot.last.index)
     }
 
@@ -51,6 +51,9 @@ impl Server {
         if until > self.durable.log.start().index {
             out.persist_lazily(&mut self.durable, Delta::Compact(until));
         }
+        let start = self.durable.log.start().index;
+        let allowed = until..=self.snapshot_index();
+        assert!(allowed.contains(&start), "the log is compacted, but not beyond the snapshot");
     }
 
     /// Removes the obsolete log if the server crashed while it installed a snapshot.
@@ -99,6 +102,7 @@ impl Server {
     /// Installs a complete snapshot. Later log entries stay if the log matches the snapshot's end.
     fn install(&mut self, cx: &mut Cx<'_>, leader: NodeId, snapshot: Snapshot, out: &mut Out) {
         let last = snapshot.last;
+        let members = Arc::clone(&snapshot.members);
         let keeps_log = self.durable.log.matches(last.index, last.term);
         self.machine = restore(&snapshot.records, cx);
         // The snapshot is written first: a crash in between must not leave the server with neither.
@@ -109,12 +113,13 @@ impl Server {
         assert_eq!(self.durable.log.start().index, last.index, "the log follows the snapshot");
         self.commit = last.index;
         self.applied = last.index;
-        self.awaiting_apply.clear();
         let LogStart { index, term, .. } = last;
         let state = self.machine.state_digest();
         out.emit(Fact::Upkeep(Upkeep::SnapshotInstalled { from: leader, index, term, state }));
         self.reload_members(cx, out);
         self.answer_confirmed_reads(out);
+        assert_eq!(self.configs.as_of(index), members, "a snapshot brings its configuration");
+        self.assert_consistent(cx);
     }
 
     pub(super) fn on_install_snapshot_reply(

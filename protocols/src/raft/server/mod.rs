@@ -4,6 +4,7 @@
 mod accessors;
 mod append;
 mod connections;
+mod consistency;
 mod details;
 mod election;
 mod etcd;
@@ -160,6 +161,8 @@ impl Server {
     pub(super) fn step(&mut self, cx: &mut Cx<'_>, event: Event<RaftNode>, out: &mut Out) {
         let leader = self.leader;
         let commit = self.commit;
+        let is_rare =
+            matches!(event, Event::Started | Event::Admin(_) | Event::Timer(Alarm::Election));
         if cx.config().etcd_server {
             if self.exits_at.is_some_and(|at| cx.monotonic() >= at) {
                 out.emit_now(Fact::Etcd(EtcdFact::MemberRemoved));
@@ -192,9 +195,12 @@ impl Server {
             self.emit_leader_change(cx, leader, out);
         }
         assert!(self.applied <= self.commit, "only committed entries are applied");
-        // etcd checks this in `commitTo`. Here the index rises before the entries are appended.
-        let is_in_log = self.commit <= commit || self.commit <= self.durable.log.last_index();
-        assert!(is_in_log, "the commit index never rises beyond the log");
+        if self.commit > commit {
+            self.assert_committed(cx, commit);
+        }
+        if is_rare || self.leader != leader || self.is_transferring() {
+            self.assert_consistent(cx);
+        }
     }
 
     fn on_started(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
@@ -206,6 +212,12 @@ impl Server {
         if ticks::are_counted(cx) {
             self.start_ticks(cx, out);
         }
+        assert!(!self.durable.has_obsolete_log(), "a server starts with a log that fits");
+        let has_next = self.durable.log.entry(self.applied + 1).is_some();
+        assert!(
+            self.applied == self.commit || !has_next,
+            "a server starts with all commits applied"
+        );
     }
 
     fn on_message(&mut self, cx: &mut Cx<'_>, from: NodeId, message: Message, out: &mut Out) {
@@ -356,18 +368,14 @@ impl Server {
                 // In etcd's profile a configuration takes effect only now (`applyConfChange`).
                 self.update_members(cx, out);
             }
-            if let Some(request_id) = self.awaiting_apply.remove(&index)
+            if let Role::Leader(leadership) = &self.role
+                && let Some(request_id) = self.awaiting_apply.remove(&index)
                 && let Some(answer) =
                     self.machine.sessions.answered(request_id.session, request_id.seq)
             {
                 // The reply depends on entries that a majority has synced, not on pending writes.
                 let reply = Message::ClientReply { seq: request_id.seq, answer: answer.clone() };
-                match &self.role {
-                    Role::Leader(leadership) => leadership.send(request_id.client, reply, out),
-                    Role::Follower | Role::PreCandidate(_) | Role::Candidate(_) => {
-                        out.send_now(request_id.client, reply);
-                    }
-                }
+                leadership.send(request_id.client, reply, out);
             }
         }
         self.answer_confirmed_reads(out);

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use sim_engine::{Instant, Key, NodeId};
 
-use super::{Cx, Leader, Out, RequestId, Server};
+use super::{Cx, Leader, Out, RequestId, Role, Server};
 use crate::kit::{Answer, Machine};
 use crate::raft::config::Reads;
 use crate::raft::facts::{Fact, Upkeep};
@@ -86,6 +86,20 @@ impl ReadQueue {
 }
 
 impl Server {
+    pub(super) fn assert_reads(&self, cx: &Cx<'_>) {
+        let ClientReads { forwarded, confirmed } = &self.client_reads;
+        assert!(self.leader.is_some() || forwarded.is_empty(), "a forwarded read has a leader");
+        for (index, _) in confirmed {
+            assert!(*index > self.applied, "a confirmed read waits only for its index");
+        }
+        if let Role::Leader(leadership) = &self.role
+            && !cx.mutant(READ_ID_REUSE)
+        {
+            let ids = leadership.reads.pending.iter().map(|read| read.id);
+            assert!(ids.is_sorted_by(|one, next| one < next), "each pending read has a new ID");
+        }
+    }
+
     /// Handles a read without a log entry.
     pub(super) fn on_read(&mut self, cx: &mut Cx<'_>, read: ReadRequest, out: &mut Out) {
         let RequestId { client, session, seq } = read.request_id;

@@ -58,6 +58,14 @@ impl Configs {
         self.later.len() > before
     }
 
+    /// Returns true if the log has the entry of each configuration, unless it is compacted.
+    pub(super) fn are_in_log(&self, durable: &Durable) -> bool {
+        self.later.iter().all(|(index, _)| {
+            let payload = durable.log.entry(*index).map(Entry::payload);
+            *index <= durable.log.start().index || matches!(payload, Some(Payload::Members(_)))
+        })
+    }
+
     /// The latest configuration and its index.
     pub(in crate::raft) fn latest(&self) -> &(u64, Arc<Membership>) {
         self.later.last().unwrap_or(&self.first)

@@ -167,15 +167,12 @@ impl Server {
     pub(super) fn advance_commit(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Role::Leader(leadership) = &self.role else { return };
         let counted = self.quorum_members(cx);
-        // A shortcut: most replies commit nothing, and counting is cheaper than sorting.
+        // Most replies commit nothing, and counting is cheaper than sorting.
         if !counted.is_quorum(|id| leadership.matched(self.id, id) > self.commit) {
             return;
         }
         // Any later leader needs a vote from this majority, which compares logs (§5.4.1).
         let index = counted.committed(|id| leadership.matched(self.id, id));
-        if index <= self.commit {
-            return;
-        }
         let Some(entry) = self.durable.log.entry(index) else { return };
         // Figure 8: an entry from an earlier term can be overwritten even if a majority has it. It
         // is committed indirectly, with an entry of the current term.

@@ -58,6 +58,7 @@ impl Server {
     /// Starts the ticks. The first one comes after a random part of a tick, as servers do not start
     /// at the same time.
     pub(super) fn start_ticks(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        assert!(self.timeout >= cx.config().election_timeout.min, "the first timeout is drawn");
         out.set_timer_between(Alarm::Tick, Duration::nanos(1), cx.config().tick);
         if cx.config().profile == Profile::Etcd {
             self.election_elapsed =
@@ -93,6 +94,15 @@ impl Server {
         if self.heartbeat_elapsed >= ticks(cx, cx.config().heartbeat_interval) {
             self.heartbeat_elapsed = 0;
             self.on_heartbeat_timeout(cx, out);
+        }
+    }
+
+    pub(super) fn assert_ticks(&self, cx: &Cx<'_>) {
+        if are_counted(cx) && matches!(self.role, Role::Leader(_)) {
+            let heartbeat = ticks(cx, cx.config().heartbeat_interval);
+            assert!(self.heartbeat_elapsed < heartbeat, "no heartbeat is overdue");
+            let check = ticks(cx, cx.config().election_timeout.min);
+            assert!(self.election_elapsed < check, "no check of the quorum is overdue");
         }
     }
 

@@ -169,8 +169,14 @@ fn is_in_effect(look: &Look<'_, RedisNode>, server: &Server, command: &Admin) ->
             let config = own_config(look);
             changes.apply(&config) == Ok(config)
         }
-        Admin::Line(AdminLine { order: Order::Pause(paused, _), .. }) => {
-            server.paused_commands() >= Some(*paused)
+        Admin::Line(AdminLine { order: Order::Pause(paused, wanted), .. }) => {
+            let is_long_enough = look.facts().any(|(_, fact)| match fact {
+                Fact::Process(
+                    ProcessFact::WritesPaused { length } | ProcessFact::ClientsPaused { length },
+                ) => length >= wanted,
+                _ => false,
+            });
+            is_long_enough && server.paused_commands() >= Some(*paused)
         }
         Admin::Line(AdminLine { order: Order::Unpause, .. }) => server.paused_commands().is_none(),
         Admin::Line(AdminLine { order: Order::AbortFailover, .. }) => {

@@ -61,7 +61,8 @@ impl Invariant<RedisNode> for BoundedLag {
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         let Some(server) = stepped(look) else { return Ok(()) };
         let activity = slot(&mut self.activity, look.node);
-        if look.at.since(activity.last) > Duration::millis(1100) {
+        // During a script the server replies `BUSY`, but does not count its replicas.
+        if look.at.since(activity.last) > Duration::millis(1100) || server.skips_periodic_work() {
             activity.since = look.at;
         }
         activity.last = look.at;

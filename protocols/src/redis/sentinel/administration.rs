@@ -43,6 +43,7 @@ impl Sentinel {
             Admin::Inspect { .. } => return,
             _ => Refusal::UnknownCommand.text().to_owned(),
         };
+        self.assert_executed(cx, admin);
         out.emit(Fact::Sentinel(SentinelEvent::Reply { command, reply }));
     }
 

@@ -314,6 +314,14 @@ impl Sentinel {
                 free -= 1;
             }
         }
+        assert!(
+            free == 0
+                || self.replicas.iter().all(|it| it.instance.node == promoted
+                    || it.is_given_up
+                    || !it.instance.link.is_connected()
+                    || it.reconfiguration != Reconfiguration::None),
+            "only `parallel-syncs` delays a connected replica"
+        );
         self.check_end(cx, now, promoted, out);
     }
 

@@ -35,7 +35,7 @@ pub struct Monitored {
     /// Since when it has replied `LOADING`.
     pub(super) loading_since: Option<Instant>,
     /// Whether it was sent `SCRIPT KILL` since it has been down.
-    is_kill_sent: bool,
+    pub(super) is_kill_sent: bool,
     /// What `INFO` returned.
     pub info: Report,
 }

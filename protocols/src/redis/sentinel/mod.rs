@@ -33,6 +33,7 @@
 
 mod administration;
 mod client;
+mod consistency;
 mod election;
 mod failover;
 mod hello;

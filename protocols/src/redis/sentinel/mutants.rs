@@ -250,12 +250,12 @@ pub const ALL: &[MutantInfo] = &[
     bug(
         IGNORE_RELAYED_CONFIG,
         "a Sentinel adopts no configuration from a hello message that a server relays",
-        &["failed-master-replaced", "sentinels-agree"],
+        &["monitoring-resumes", "failed-master-replaced", "sentinels-agree"],
     ),
     bug(
         KEEP_OLD_ADDRESS,
         "a Sentinel counts another one twice after a change of its address alone",
-        &["failed-master-replaced"],
+        &["monitoring-resumes", "failed-master-replaced"],
     ),
 ];
 

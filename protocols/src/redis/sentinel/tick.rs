@@ -23,6 +23,10 @@ const TILT_PERIOD: Duration = Duration::secs(30);
 impl Sentinel {
     pub(super) fn on_tick(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let now = cx.local_now();
+        // Once a second is enough, and cheap.
+        if now.nanos() / 1_000_000_000 != self.last_tick.nanos() / 1_000_000_000 {
+            self.assert_consistent(cx);
+        }
         self.check_clock(cx, now, out);
         let mut tick = Tick {
             now,

@@ -172,9 +172,11 @@ impl Server {
     /// `CONFIG SET`. The settings apply from the next step on, and until a restart.
     fn configure(&mut self, cx: &Cx<'_>, changes: &Overrides, out: &mut Out) -> Outcome {
         let invalid = Refusal::Invalid("ERR CONFIG SET failed");
-        let config = changes.apply(cx.config()).or(Err(invalid))?;
+        // After a pause, one step can execute several of these commands.
+        let current = self.own_config.as_deref().copied().unwrap_or(*cx.config());
+        let config = changes.apply(&current).or(Err(invalid))?;
         // A server that loads opens the file afterwards.
-        if config.appendonly != cx.config().appendonly && !self.is_loading() {
+        if config.appendonly != current.appendonly && !self.is_loading() {
             self.flush_append_only(cx, true, out);
             self.switch_append_only(&config, out);
         }

@@ -130,6 +130,24 @@ impl Server {
         }
     }
 
+    /// After the periodic work, no write is further from the disk than `appendfsync` allows.
+    pub(super) fn assert_log_is_timely(&self, cx: &Cx<'_>) {
+        let Some(file) = self.append_only.as_ref().filter(|file| !file.has_failed) else { return };
+        let policy = cx.config().appendfsync;
+        let now = cx.monotonic();
+        assert_eq!(file.buffer.is_empty(), file.postponed_since.is_none(), "a delay is timed");
+        if let Some(since) = file.postponed_since {
+            assert!(
+                policy == AppendFsync::Everysec && file.syncing.is_some(),
+                "a delay has a cause"
+            );
+            assert!(now.since(since) < POSTPONEMENT_MAX, "a delay ends in time");
+        }
+        if let (Some(since), None) = (file.unsynced_since, file.syncing) {
+            assert!(policy == AppendFsync::No && now.since(since) < WRITEBACK, "a due sync runs");
+        }
+    }
+
     pub(super) fn on_append_only_synced(&mut self, cx: &Cx<'_>, ticket: Ticket, out: &mut Out) {
         if let Some(file) = &mut self.append_only
             && file.syncing.take_if(|syncing| *syncing == ticket).is_some()

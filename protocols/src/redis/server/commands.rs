@@ -62,8 +62,14 @@ impl Server {
             }
             return self.wait(cx, caller, (*replicas, *timeout), out);
         }
+        self.assert_admitted(command);
         let before = self.position.offset;
         let reply = self.run(cx, caller.link, command, out);
+        match command {
+            Command::FlushAll => assert!(!self.can_restore_keys(cx), "`FLUSHALL` is final"),
+            Command::ConfigRewrite => assert!(self.is_config_saved(), "the file is current"),
+            _ => {}
+        }
         if cx.mutant(WAIT_FOR_EARLIER_OFFSET) {
             self.written.insert(caller.link.peer, before);
         } else {
@@ -206,6 +212,11 @@ impl Server {
 
     const fn may_expire(&self) -> bool {
         self.master.is_none() && !self.is_paused()
+    }
+
+    /// Returns `true` if the server has keys that it should delete now.
+    pub(super) fn keeps_expired(&self, cx: &Cx<'_>) -> bool {
+        self.may_expire() && !self.keyspace.expired(millis(cx.local_now())).is_empty()
     }
 
     /// A master deletes the keys that have expired.

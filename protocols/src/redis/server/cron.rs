@@ -22,6 +22,7 @@ impl Server {
 
     pub(super) fn on_cron(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         out.set_timer(Timer::Cron, PERIOD);
+        self.assert_consistent(cx);
         if self.skips_periodic_work() {
             // While it loads a snapshot, a replica shows that it is alive.
             if let Some(master) = self.master.as_ref()
@@ -49,16 +50,38 @@ impl Server {
         self.check_replicas(cx, out);
         self.check_buffers(cx, out);
         self.free_backlog(cx, out);
+        self.assert_limits_enforced(cx);
         self.abort_useless_save(out);
         if self.is_snapshot_due(cx) {
             self.begin_save(cx, out);
         }
         self.count_good_replicas(cx);
         self.delete_expired(cx, out);
+        assert!(!self.keeps_expired(cx), "keys also expire without being read");
         self.continue_failover(cx, out);
         self.cron_loops += 1;
         self.save_if_due(cx, out);
         self.sync_append_only(cx, out);
+        self.assert_log_is_timely(cx);
+    }
+
+    /// No replica and no backlog outlasts the limits of the settings.
+    fn assert_limits_enforced(&self, cx: &Cx<'_>) {
+        assert!(!self.is_busy && !self.is_loading(), "only a responsive server judges others");
+        let now = cx.local_now();
+        let timeout = seconds_of(cx.config().repl_timeout);
+        for replica in &self.replicas {
+            assert!(!replica.is_online() || replica.lag(now) <= timeout, "`repl-timeout` applies");
+            self.assert_buffer_fits(cx, replica);
+        }
+        let ttl = cx.config().repl_backlog_ttl;
+        assert!(
+            self.master.is_some()
+                || self.backlog.is_none()
+                || ttl == Duration::ZERO
+                || now.since(self.last_replica) <= ttl,
+            "`repl-backlog-ttl` applies"
+        );
     }
 
     /// Connects to the master again, or drops a link without data.

@@ -8,7 +8,7 @@ use super::full_sync::about;
 use super::{LinkState, MasterLink, Server};
 use crate::redis::config::transfer_time;
 use crate::redis::facts::Fact;
-use crate::redis::mutants::KEEP_BACKLOG;
+use crate::redis::mutants::{KEEP_BACKLOG, SERVE_WITHOUT_MASTER};
 use crate::redis::process::ProcessFact;
 use crate::redis::roles::Timer;
 use crate::redis::state::{Backlog, Change, Rdb};
@@ -68,6 +68,10 @@ impl Server {
         let Some(LinkState::Loading(position)) = self.master.as_ref().map(MasterLink::state) else {
             return;
         };
+        assert!(
+            (self.replicas.is_empty() && self.save.is_none()) || cx.mutant(SERVE_WITHOUT_MASTER),
+            "no replica and no snapshot continues the replaced history"
+        );
         if let Some(rdb) = &self.loaded {
             self.keyspace = rdb.keyspace.clone();
         }

@@ -208,6 +208,10 @@ impl Server {
                 out.emit(Fact::HandshakeFailed { master: node });
             }
         }
+        assert!(
+            self.master.as_ref().is_some_and(|master| master.unread.is_empty()),
+            "no command outlives its link"
+        );
         out.set_timer(Timer::Reconnect, about(Duration::ZERO));
     }
 
@@ -340,7 +344,9 @@ impl Server {
             master.unread.push(entry);
             return;
         }
+        assert!(master.unread.is_empty(), "the stream is executed in order");
         if entry.is_write() {
+            assert!(!self.is_busy && paused.is_none(), "no key changes during a script or a pause");
             // It cannot refuse a write of its master.
             if let Some(error) = self.disk_error(cx.config()) {
                 let is_log = error == Refusal::AppendFailed;
@@ -362,6 +368,7 @@ impl Server {
         } else if is_flush {
             self.on_flushed(cx, out);
         }
+        assert!(!is_flush || !self.can_restore_keys(cx), "`FLUSHALL` is final");
     }
 
     /// Acknowledges the executed part of the stream.

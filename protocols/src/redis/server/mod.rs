@@ -9,6 +9,7 @@ mod blocking;
 mod client_pause;
 mod clients;
 mod commands;
+mod consistency;
 mod cron;
 mod failover;
 mod full_sync;
@@ -161,6 +162,7 @@ impl Server {
                 self.on_snapshot_failed(cx, out);
                 self.on_received_failed(out);
                 self.end_sync(cx, None, out);
+                assert!(!self.awaits_snapshot_sync(), "nothing waits for a sync that has failed");
             }
             // Servers use no datagrams.
             Event::Message { .. } | Event::Command { .. } => {}

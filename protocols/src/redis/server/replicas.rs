@@ -165,6 +165,7 @@ impl Server {
         }
         self.on_acknowledged(cx, out);
         self.continue_failover(cx, out);
+        assert!(!self.has_satisfied_waiter(cx), "`WAIT` ends with the last acknowledgement");
     }
 
     /// Sends the stream from the offset `next` on.
@@ -175,6 +176,29 @@ impl Server {
             let link = LinkId::accepted(node, Port::Replication);
             out.transmit(link, Message::Backlog(entries));
         }
+    }
+
+    /// A replica that remains after a check of the buffers is within both limits.
+    pub(super) fn assert_buffer_fits(&self, cx: &Cx<'_>, replica: &Replica) {
+        let Some(backlog) = &self.backlog else { return };
+        let config = cx.config();
+        let now = cx.local_now();
+        let bytes = replica.buffered(backlog, self.position.offset, now);
+        let unconfirmed = self.position.offset.saturating_sub(replica.acked.max(replica.synced));
+        assert!(
+            !replica.is_streaming()
+                || replica.lag(now) <= 1
+                || unconfirmed <= bytes + SOCKET_BUFFER,
+            "the stream for a stalled replica is in a buffer"
+        );
+        let hard = config.replica_output_buffer_limit;
+        assert!(hard == 0 || bytes < hard.max(config.repl_backlog_size), "the hard limit applies");
+        let soft = config.replica_output_buffer_soft_limit;
+        let is_recent = |since| now.since(since) <= config.replica_output_buffer_soft_time;
+        assert!(
+            soft == 0 || bytes < soft || replica.crowded_since.is_some_and(is_recent),
+            "the soft limit applies"
+        );
     }
 
     /// Drops the replicas whose output buffer exceeds a limit: `checkClientOutputBufferLimits`.

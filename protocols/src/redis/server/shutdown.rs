@@ -68,6 +68,7 @@ impl Server {
 
     /// Writes the snapshot of a command. The server waits until it is on disk.
     pub(super) fn write_snapshot(&mut self, command: &Admin, out: &mut Out) {
+        assert!(self.save.is_none(), "no older snapshot can replace this one");
         let file = Change::Rdb(Some(self.snapshot()));
         let ticket = out.persist_with_ticket(&mut self.disk, file);
         self.blocking.task = Some(Task::Syncing(command.clone(), ticket));

@@ -2,6 +2,7 @@
 
 use sim_engine::{Duration, Instant, Ticket};
 
+use super::blocking::Task;
 use super::{MasterLink, Server};
 use crate::redis::config::{RedisConfig, transfer_time};
 use crate::redis::facts::Fact;
@@ -106,6 +107,13 @@ impl Server {
             Some(_) => self.send_snapshot(cx, out),
             None => {}
         }
+    }
+
+    /// Returns `true` while a snapshot is written, but not yet on disk.
+    pub(super) fn awaits_snapshot_sync(&self) -> bool {
+        self.save.as_ref().is_some_and(|save| save.sync.is_some())
+            || self.master.as_ref().is_some_and(|master| master.received.is_some())
+            || matches!(self.blocking.task, Some(Task::Syncing(..)))
     }
 
     pub(super) fn on_snapshot_synced(&mut self, cx: &Cx<'_>, ticket: Ticket, out: &mut Out) {

@@ -55,6 +55,11 @@ impl Server {
         u32::try_from(self.replicas.iter().filter(has).count()).unwrap_or(u32::MAX)
     }
 
+    /// Returns `true` if a client waits although enough replicas have its writes.
+    pub(super) fn has_satisfied_waiter(&self, cx: &Cx<'_>) -> bool {
+        self.waiting.iter().any(|it| self.acknowledged(cx, it.offset) >= it.replicas)
+    }
+
     /// Replies to the clients that wait for no more than the current acknowledgements.
     pub(super) fn on_acknowledged(&mut self, cx: &Cx<'_>, out: &mut Out) {
         self.finish_waiting(cx, out, |it, acknowledged| acknowledged >= it.replicas);

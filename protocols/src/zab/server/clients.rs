@@ -41,6 +41,10 @@ pub(super) fn send(client: NodeId, message: Message, out: &mut Out) {
 }
 
 impl Clients {
+    pub(super) fn is_empty(&self) -> bool {
+        self.open.is_empty()
+    }
+
     pub(super) fn accept(&mut self, client: NodeId) {
         self.open.insert(client, Connection::default());
     }

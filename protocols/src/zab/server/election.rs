@@ -73,6 +73,26 @@ impl Server {
         matches!(self.role, Role::Looking).then_some(self.election.patience)
     }
 
+    /// Checks the state of a server that looks for a leader.
+    pub(super) fn assert_election(&self, cx: &Cx<'_>) {
+        let Election { round, vote, received, is_finalizing, .. } = &self.election;
+        assert!(vote.leader == self.id || !received.is_empty(), "an adopted vote was received");
+        for theirs in received.values() {
+            assert_eq!(theirs.round, *round, "only votes of this round count");
+            let is_better =
+                theirs.state == PeerState::Looking && self.is_better(cx, &theirs.vote, vote);
+            assert!(!is_better, "the best vote of the round is adopted");
+        }
+        if *is_finalizing {
+            let agrees = |id| id == self.id || received.get(&id).is_some_and(|it| it.vote == *vote);
+            assert!(self.ensemble.is_quorum(agrees), "only the vote of a quorum becomes final");
+        }
+        let own = self.notification();
+        for (peer, latest) in self.peers.latest_votes() {
+            assert!(latest == own || !self.ensemble.is_voter(peer), "voters get each new vote");
+        }
+    }
+
     fn own_vote(&self, cx: &Cx<'_>) -> Vote {
         // Not the accepted epoch: only the current one shows whose history this server has.
         Vote { leader: self.id, zxid: self.history_end(cx), epoch: self.durable.current_epoch }

@@ -2,6 +2,7 @@
 
 mod broadcast;
 mod clients;
+mod consistency;
 mod details;
 mod discovery;
 mod disk_errors;
@@ -127,6 +128,8 @@ impl Server {
         event: kit::EventOf<Self>,
         out: &mut Out,
     ) {
+        let was_serving = self.is_serving();
+        let is_tick = matches!(event, Event::Timer(Alarm::Tick));
         match event {
             Event::Started => {
                 if cx.mutant(FAILED_WRITE_KEPT) {
@@ -146,6 +149,10 @@ impl Server {
             }
             // Messages travel on links; clients issue the commands.
             Event::Message { .. } | Event::Command { .. } => {}
+        }
+        let is_steady = was_serving && self.is_serving();
+        if !is_steady || is_tick && self.leader().is_some() {
+            self.assert_consistent(cx);
         }
     }
 

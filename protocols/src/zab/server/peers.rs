@@ -66,6 +66,11 @@ impl Peers {
         }
     }
 
+    /// The peers that have been given a vote, each with the latest one.
+    pub(super) fn latest_votes(&self) -> impl Iterator<Item = (NodeId, Notification)> {
+        self.all.iter().filter_map(|peer| Some((peer.id, peer.queued.or(peer.last)?)))
+    }
+
     /// Dials again where an attempt may have been lost.
     pub(super) fn redial(&mut self, out: &mut Out) {
         for peer in self.all.iter_mut().filter(|peer| peer.state == LinkState::Dialing) {

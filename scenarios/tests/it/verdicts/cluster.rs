@@ -91,6 +91,40 @@ fn a_key_on_both_nodes_is_found_although_the_migration_ends() {
 }
 
 #[test]
+fn only_the_keys_of_deleted_slots_may_stay_behind() {
+    let commands = [
+        ("100ms", "node1", "SET b 0"),
+        ("200ms", "node1", "SET f 0"),
+        ("300ms", "node1", "CLUSTER DELSLOTS 3300"),
+        ("400ms", "node2", "CLUSTER SETSLOT 3168 NODE node2"),
+        ("500ms", "node2", "CLUSTER SETSLOT 3300 NODE node2"),
+    ];
+    let steps = commands.map(|(at, node, command)| {
+        let admin = json!({"node": node, "command": command});
+        json!({"at": at, "do": {"admin": admin}})
+    });
+    // Only the last step gives the slot of `b` a new owner.
+    for steps in [&steps[..4], &steps[..]] {
+        let run = json!({
+            "format": 2,
+            "name": "deleted-slot",
+            "family": "redis",
+            "title": "A master keeps the keys of a deleted slot",
+            "lesson": "It still deletes the keys of a slot that it loses.",
+            "systems": [{"name": "cluster", "protocol": "redis-cluster"}],
+            "nodes": [{"count": 6, "prefix": "node", "role": {"server": {}}}],
+            "duration": "20s",
+            "steps": steps,
+            "expect": {"may-violate": ["acknowledged-writes-survive"]},
+        });
+        let folder = Folder::new("verdicts-cluster");
+        folder.file("s.json", &run.to_string());
+        assert_result(&folder, "s.json", 0, "held keys-at-owner");
+        assert_result(&folder, "s.json --mutant keep-lost-keys", 1, "node1 has `f`");
+    }
+}
+
+#[test]
 fn each_node_must_rejoin() {
     let folder = with_case("rejoin");
     assert_result(&folder, "s.json", 0, "held members-rejoin");

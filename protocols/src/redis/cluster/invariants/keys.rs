@@ -74,6 +74,10 @@ struct Holder {
     /// Whether it has been a master since its start, which takes or imports the slots of all keys,
     /// and no command can have ended that.
     covers_snapshot: bool,
+    /// The slots of each `CLUSTER DELSLOTS` that it was sent since its last start as a master.
+    deletions: Vec<Slots>,
+    /// The keys that such a command has left behind, here or at the master that it has replaced.
+    left_behind: BTreeSet<Key>,
 }
 
 impl Holder {
@@ -81,6 +85,28 @@ impl Holder {
         use ClusterCommand::{AddSlots, DelSlots, Reset, SetSlot, Stable};
         self.covers_snapshot &=
             !matches!(command, AddSlots(_) | DelSlots(_) | Reset(_) | SetSlot(..) | Stable(_));
+        if let DelSlots(slots) = command {
+            self.deletions.push(slots.clone());
+        }
+    }
+
+    /// Returns `true` if a `CLUSTER DELSLOTS` has named the slot of the key, and it has no owner.
+    fn is_unassigned(&self, key: Key, table: &NodesConf) -> bool {
+        let slot = slot_of(key);
+        table.map.owner(slot).is_none() && self.deletions.iter().any(|it| it.contains(slot))
+    }
+
+    /// `clusterDelSlot` deletes no keys, and neither does a later claim of another master.
+    fn note_left_keys(&mut self, file: &NodesConf, look: &Step<'_>) {
+        self.left_behind.retain(|key| file.map.owner(slot_of(*key)) != Some(look.node));
+        if self.deletions.is_empty() {
+            return;
+        }
+        for (key, _) in keyspace(look).into_iter().flat_map(Keyspace::iter) {
+            if self.is_unassigned(key, file) {
+                self.left_behind.insert(key);
+            }
+        }
     }
 
     fn note_imports(&mut self, node: NodeId, file: &NodesConf) {
@@ -135,6 +161,10 @@ impl KeysAtOwner {
         let holder = slot(&mut self.nodes, look.node);
         holder.source = None;
         holder.covers_snapshot = member(look.memory(look.node)).is_some_and(Member::is_master);
+        if holder.covers_snapshot {
+            holder.deletions.clear();
+            holder.left_behind.clear();
+        }
         holder.forget_absent_strays(look);
         for key in returned {
             holder.strays.entry(key).or_insert(OLD_SNAPSHOT);
@@ -209,6 +239,12 @@ impl KeysAtOwner {
         }
         let [name, other] = holders.map(|id| look.node_list().name(id));
         Err(Violation::new(format!("both {other} and {name} have `{key}`"), [event]))
+    }
+
+    /// The table counts, too, because the run can end before it is on disk.
+    fn is_left_behind(&self, node: NodeId, key: Key, table: &NodesConf) -> bool {
+        let holder = self.nodes.get(node.index());
+        holder.is_some_and(|it| it.left_behind.contains(&key) || it.is_unassigned(key, table))
     }
 
     fn exemption(&self, node: NodeId, key: Key) -> Option<&'static str> {
@@ -292,8 +328,11 @@ impl Invariant<RedisNode> for KeysAtOwner {
             if let (Some(before), None) = (before, master) {
                 self.on_promotion(before, file, look);
                 self.inherit_imports(before, look);
+                let inherited = slot(&mut self.nodes, before).left_behind.clone();
+                slot(&mut self.nodes, look.node).left_behind.extend(inherited);
             }
             slot(&mut self.nodes, look.node).note_imports(look.node, file);
+            slot(&mut self.nodes, look.node).note_left_keys(file, look);
         }
         self.check_source(look)
     }
@@ -315,6 +354,9 @@ impl Invariant<RedisNode> for KeysAtOwner {
                 let owner = node.conf().map.owner(slot);
                 let mut exemption = self.exemption(id, key);
                 let why = if owner != Some(id) && !node.conf().is_importing(slot) {
+                    if self.is_left_behind(id, key, node.conf()) {
+                        continue;
+                    }
                     exemption = self.exemption_without_slot(id, key);
                     format!("{name} has `{key}`, but neither owns nor imports slot {slot}")
                 } else if let Some(other) = holders.insert((key, owner), id) {

@@ -40,6 +40,8 @@ impl Member {
 
     /// Sends a message on the link that this node has dialed, if that is up.
     pub(super) fn send(&self, to: NodeId, message: Message, out: &mut Out) {
+        let is_binding = matches!(message, Message::AuthRequest(_) | Message::AuthAck(_));
+        assert!(!is_binding || !self.is_edited, "the epoch of a vote is saved before it is sent");
         if self.is_connected(to) {
             self.transmit(LinkId::dialed(to, Port::Bus), message, out);
         }

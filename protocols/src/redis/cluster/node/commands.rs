@@ -228,6 +228,7 @@ impl Member {
         command: &Command,
         out: &mut Out,
     ) -> Option<Reply> {
+        assert!(self.transfer.is_none(), "no command sees the keys that `MIGRATE` is moving");
         let (command, mut prefix) = match command {
             Command::Cluster(inner) => match &**inner {
                 ClusterCommand::Asking(command) => (command, Prefix::Asking),

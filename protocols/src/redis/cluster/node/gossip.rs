@@ -91,6 +91,11 @@ impl Pongs {
         Some(self.times[node.index()]).filter(|time| *time < PINGED)
     }
 
+    /// Returns `true` if [`overdue`](Self::overdue) finds the node as soon as its pong is too old.
+    pub(super) fn can_be_overdue(&self, node: NodeId) -> bool {
+        self.if_idle(node).is_some_and(|time| time >= self.oldest)
+    }
+
     /// Returns the nodes that must be pinged now.
     pub(super) fn overdue(&mut self, cx: &Cx<'_>) -> Vec<NodeId> {
         let limit = wall_clock(cx).saturating_sub(hundredths(node_timeout(cx).as_nanos() / 2));

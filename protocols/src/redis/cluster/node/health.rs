@@ -47,6 +47,15 @@ impl Member {
         gap.map_or(Health::Good, |(slots, _)| Health::Uncovered(slots.start))
     }
 
+    pub(super) fn assert_health_is_current(&self, cx: &Cx<'_>) {
+        // A change of the settings does not renew it.
+        if self.server.own_config.is_some() {
+            return;
+        }
+        let is_current = self.health.is_none_or(|health| health == self.assess(cx));
+        assert!(is_current, "each change of slots or flags renews the health");
+    }
+
     fn wait_until_writable(&self, cx: &Cx<'_>) -> Wait {
         if self.rejoins_at > self.start_ends_at {
             waits::for_rejoin(cx.config())

@@ -3,6 +3,7 @@
 mod administration;
 mod bus;
 mod commands;
+mod consistency;
 mod election;
 mod failure;
 mod gossip;
@@ -182,6 +183,7 @@ impl Member {
         if self.server.skips_periodic_work() {
             return;
         }
+        self.assert_consistent(cx);
         self.ticks += 1;
         self.keep_links(cx, out);
         self.send_pings(cx, out);

@@ -32,6 +32,14 @@ impl Reports {
         self.counts.get(&suspect).copied().unwrap_or(0)
     }
 
+    pub(super) fn assert_consistent(&self, is_peer: impl Fn(&NodeId) -> bool) {
+        let reports: u32 = self.bits.values().copied().map(u64::count_ones).sum();
+        assert_eq!(reports, self.counts.values().sum::<u32>(), "each report counts once");
+        assert!(self.counts.values().all(|count| *count > 0), "a suspect has a report");
+        let reporters = self.bits.keys().map(|(_, reporter, _)| reporter);
+        assert!(reporters.chain(self.counts.keys()).all(is_peer), "reports are among peers");
+    }
+
     pub(super) fn suspects(&self, drawn: &[Range<u16>]) -> Vec<NodeId> {
         drawn_keys(&self.counts, drawn)
     }

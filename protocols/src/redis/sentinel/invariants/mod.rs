@@ -1,5 +1,6 @@
 //! The invariants of Sentinel, beside those of replication.
 
+mod adoption;
 mod agreement;
 mod availability;
 mod configuration;

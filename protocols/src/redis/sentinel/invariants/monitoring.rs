@@ -5,6 +5,7 @@ use sim_engine::{
     Recovery, Violation,
 };
 
+use super::adoption::Adoption;
 use super::silence::{BACKLOG_MIN, Pongs};
 use super::{agreement, sentinel};
 use crate::kit::RecoveryWatch;
@@ -34,6 +35,7 @@ const SILENCE_MAX: Duration = Duration::secs(20);
 pub(super) struct MonitoringResumes {
     watch: RecoveryWatch,
     pongs: Pongs,
+    adoption: Adoption,
     /// By Sentinel and server.
     heard: Vec<Vec<Heard>>,
     exercised: u64,
@@ -130,7 +132,7 @@ impl Invariant<RedisNode> for MonitoringResumes {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::FACTS
+        Reads::FACTS.and(Reads::INCARNATIONS)
     }
 
     fn reads_role(&self, role: &RedisRole) -> bool {
@@ -143,6 +145,7 @@ impl Invariant<RedisNode> for MonitoringResumes {
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         self.pongs.note(delivery);
+        self.adoption.note(delivery);
         match delivery.message {
             Message::Reply { reply: Reply::Info(_), .. } => {
                 self.heard(delivery.to, delivery.from).info = delivery.at;
@@ -155,6 +158,7 @@ impl Invariant<RedisNode> for MonitoringResumes {
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
+        self.adoption.look(look);
         for (_, fact) in look.facts() {
             self.pongs.record(look, fact);
         }
@@ -165,6 +169,7 @@ impl Invariant<RedisNode> for MonitoringResumes {
         if !self.watch.is_due_unless(recovery, agreement::suspension) {
             return Ok(());
         }
+        self.adoption.check().inspect_err(|_| self.exercised += 1)?;
         let defect = sentinels(recovery.node_list()).find_map(|node| self.defect(recovery, node));
         defect.map_or(Ok(()), |why| Err(Violation::new(why, [recovery.event])))
     }

@@ -6,7 +6,7 @@ use sim_engine::{
 };
 
 use super::replies::is_pong;
-use super::{Samples, stepped};
+use super::{Samples, sentinel, stepped};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::events::SentinelEvent;
@@ -15,6 +15,8 @@ use crate::redis::invariants::{own_config, slot};
 use crate::redis::message::Message;
 use crate::redis::process::ProcessFact;
 use crate::redis::roles::RedisRole;
+use crate::redis::sentinel::link::number;
+use crate::redis::state::{Command, Refusal, Reply};
 
 pub(super) const SILENCE_IS_NOTICED: InvariantInfo = InvariantInfo {
     name: "silence-is-noticed",
@@ -29,6 +31,8 @@ pub(super) const PING_DELAY: Duration = Duration::secs(4);
 /// With 100 commands without a reply, a Sentinel sends no ping, and so misses none
 /// (`sentinelSendPeriodicCommands`). Between two samples, the number can be that high unnoticed.
 pub(super) const BACKLOG_MIN: u64 = 80;
+/// The first `BUSY` during SDOWN causes `SCRIPT KILL`, but a crash can discard that.
+const BUSY_MAX: u64 = 20;
 
 /// The valid replies to pings that the engine has delivered.
 #[derive(Clone, Debug, Default)]
@@ -86,6 +90,10 @@ struct Backlog {
     unanswered: u64,
     /// The last time at which they kept it from sending pings.
     full_at: Instant,
+    /// The pings that were answered with `BUSY` during SDOWN.
+    busy: u64,
+    /// Whether one of the commands was `SCRIPT KILL`.
+    has_kill: bool,
 }
 
 /// Each failover begins with SDOWN, and a replica that is down must not be promoted.
@@ -117,9 +125,16 @@ impl Invariant<RedisNode> for SilenceIsNoticed {
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         self.pongs.note(delivery);
-        if let Message::Reply { .. } = delivery.message {
+        if let Message::Reply { number, reply } = delivery.message {
             let backlog = slot(slot(&mut self.backlogs, delivery.to), delivery.from);
             backlog.unanswered = backlog.unanswered.saturating_sub(1);
+            if matches!(reply, Reply::Error(Refusal::Busy))
+                && *number == number::PING
+                && let Some(own) = sentinel(delivery.memory(delivery.to))
+            {
+                let is_down = own.instances().any(|it| it.node == delivery.from && it.is_down());
+                backlog.busy += u64::from(is_down);
+            }
         }
     }
 
@@ -129,8 +144,10 @@ impl Invariant<RedisNode> for SilenceIsNoticed {
         }
         let backlogs = slot(&mut self.backlogs, look.node);
         for (_, to, message) in look.sent() {
-            if let Message::Command { .. } = message {
-                slot(backlogs, to).unanswered += 1;
+            if let Message::Command { command, .. } = message {
+                let backlog = slot(backlogs, to);
+                backlog.unanswered += 1;
+                backlog.has_kill |= matches!(command, Command::ScriptKill);
             }
         }
         if !self.samples.is_due(look) {
@@ -150,9 +167,13 @@ impl Invariant<RedisNode> for SilenceIsNoticed {
                 continue;
             }
             self.exercised += 1;
+            let name = look.node_list().name(look.node);
+            let other = look.node_list().name(instance.node);
+            if backlog.busy > BUSY_MAX && !backlog.has_kill {
+                let why = format!("{name} sends no SCRIPT KILL to {other}, which replies BUSY");
+                return Err(Violation::new(why, [look.event]));
+            }
             if !instance.is_down() {
-                let name = look.node_list().name(look.node);
-                let other = look.node_list().name(instance.node);
                 let why = format!(
                     "{name} has received no valid reply from {other} for {silent}, but does not \
                      consider it down"
