@@ -65,6 +65,7 @@ fn limits_of_wipes_addresses_and_old_votes_are_named() {
         ("sentinel-wiped-voter-splits-the-epoch", "", "failed-master-replaced", "at epoch 0"),
         ("sentinel-misses-a-failover", "", "failed-master-replaced", "has missed a failover"),
         ("sentinel-counted-twice", "", "failed-master-replaced", "counts twice"),
+        ("sentinel-slow-votes-split", "", "failed-master-replaced", "slow requests"),
         ("cluster-new-owner-stays-down", "", "views-converge", "with its former owner"),
         ("txn3-forgotten-vote-misses-the-commit", "", "linearizability", "does not bind"),
         ("sentinel-reset-elects-itself", "", "sentinels-agree", "sentinelGetLeader"),
@@ -114,6 +115,8 @@ fn the_symptom_of_a_known_limit_fails_without_its_cause() {
         ("sentinel-misses-a-failover", "@informed", "ignore-relayed-config", replaced),
         ("sentinel-counted-twice", "@one-at-a-time", "keep-old-address", replaced),
         ("sentinel-wiped-voter-splits-the-epoch", "@wiped-before", "vote-again", replaced),
+        ("sentinel-wiped-long-ago", "", "ignore-sentinels", "one-leader-per-epoch"),
+        ("sentinel-slow-votes-split", "@next-election", "never-retry", replaced),
         ("cluster-ping-is-lost", "@all-answered", "silent-new-link", "members-rejoin"),
         ("cluster-replaced-after-its-win", "", "update-without-slots", "views-converge"),
     ] {

@@ -67,6 +67,10 @@ impl Server {
     }
 
     pub(super) fn on_tick(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        // A scenario can fire this timer without the setting, and it would then repeat at once.
+        if !are_counted(cx) {
+            return;
+        }
         out.set_timer(Alarm::Tick, cx.config().tick);
         if self.misses_tick(cx) {
             return;

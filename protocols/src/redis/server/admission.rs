@@ -41,7 +41,8 @@ impl Access {
 impl Server {
     /// Returns why the server does not execute such a command now. The order is that of Redis.
     pub(in crate::redis) fn refusal(&self, cx: &Cx<'_>, access: Access) -> Option<Refusal> {
-        let config = cx.config();
+        // A postponed `CONFIG SET` can have run in this step.
+        let config = self.own_config.as_deref().unwrap_or(cx.config());
         if let (Access::Write | Access::Ping, Some(why)) = (access, self.disk_error(config)) {
             return Some(why);
         }

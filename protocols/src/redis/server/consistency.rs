@@ -31,10 +31,7 @@ impl Server {
                 || self.client_pause.is_some(),
             "the stream waits only for a snapshot, a script or a pause"
         );
-        // A cluster changes roles without regard to `FAILOVER`.
-        if let Some(failover) = &self.failover
-            && !cx.config().cluster.enabled
-        {
+        if let Some(failover) = &self.failover {
             assert!(failover.is_handing_over, "only a master waits for a successor");
             assert!(!master.is_up() && !master.is_syncing(), "an accepted `PSYNC` ends a failover");
         }

@@ -25,6 +25,8 @@ use crate::zab::topics::{REPLIES, ROLES};
 
 /// The step limit of the check.
 const STEPS: u64 = 2_000_000;
+/// Most histories need fewer steps than this.
+const STEPS_BEFORE_GUESS: u64 = 20_000;
 
 /// Writes are linearizable, and reads return the state after some of them.
 #[derive(Debug, Default)]
@@ -90,11 +92,15 @@ impl SequentialConsistency {
     /// Returns the index of an operation that the order does not explain.
     fn contradiction(&mut self, history: &ClientHistory, end: &End<'_, ZabNode>) -> Option<usize> {
         let mut check = check_of(history);
-        let verdict = check.advance(STEPS);
+        let mut verdict = check.advance(STEPS_BEFORE_GUESS);
         if verdict == Verdict::Undecided {
             let guess = with_logged_outcomes(history, end);
-            self.is_undecided = check_of(&guess).advance(STEPS) != Verdict::Legal;
+            if check_of(&guess).advance(STEPS) == Verdict::Legal {
+                return None;
+            }
+            verdict = check.advance(STEPS);
         }
+        self.is_undecided = verdict == Verdict::Undecided;
         (verdict == Verdict::Illegal).then(|| check.finding(STEPS).map_or(0, |it| it.refused))
     }
 }

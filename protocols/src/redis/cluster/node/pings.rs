@@ -75,6 +75,13 @@ impl Member {
     fn redial(&mut self, cx: &Cx<'_>, out: &mut Out) {
         let now = cx.monotonic();
         let timeout = node_timeout(cx);
+        let is_silent = |ping: &Ping| now.since(ping.silent_since).times(2) > timeout;
+        // Most ticks find nothing to do, and counting is cheaper than looking up each peer.
+        let linked = self.links.keys().filter(|peer| self.conf().knows(**peer)).count();
+        let has_all_links = linked + 1 == self.nodes.len() && self.handshakes.is_empty();
+        if has_all_links && !self.pings.values().any(is_silent) {
+            return;
+        }
         for &peer in self.nodes.iter().chain(self.handshakes.keys()).filter(|it| **it != self.id) {
             let is_met = self.handshakes.contains_key(&peer);
             if !is_met && self.conf().identity(peer).address.is_none() {
@@ -89,7 +96,6 @@ impl Member {
                 }
                 Link { dialed_at: now, is_up: false }
             });
-            let is_silent = |ping: &Ping| now.since(ping.silent_since).times(2) > timeout;
             // Only the link may be broken. A new one can still get a pong before PFAIL
             // (`clusterCron`).
             if self.pings.get(&peer).is_some_and(is_silent) && now.since(link.dialed_at) > timeout {

@@ -3,7 +3,7 @@
 
 use sim_engine::{Delivery, EventId, Look, Moment, Violation};
 
-use super::overlap::hello_in;
+use super::replies::hello_in;
 use super::sentinel;
 use crate::redis::RedisNode;
 use crate::redis::invariants::slot;

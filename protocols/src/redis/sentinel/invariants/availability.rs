@@ -12,6 +12,7 @@ use super::promotable::has_candidate;
 use super::reverted::Reverted;
 use super::sentinel;
 use super::silence::{PING_DELAY, Pongs};
+use super::splits::{SPLIT, Splits};
 use crate::kit::quorum::majority;
 use crate::redis::RedisNode;
 use crate::redis::admin::{Admin, SentinelAdmin};
@@ -56,6 +57,7 @@ pub struct FailedMasterReplaced {
     reverted: Reverted,
     demotions: Demotions,
     hellos: Hellos,
+    splits: Splits,
     pongs: Pongs,
     /// When each leader last saw a promotion.
     promotions: VecMap<NodeId, Instant>,
@@ -133,7 +135,11 @@ impl FailedMasterReplaced {
         if allies < needed {
             return self.failovers.limit_of_rival(waiting.id, views, end.node_list());
         }
-        None
+
+        // The attempt after a split vote has not had its time yet.
+        let pause = settings(end, waiting).sentinel.failover_timeout.times(2);
+        let split_at = self.splits.last(needed)?;
+        (end.at.since(split_at) <= pause + SLACK + PATIENCE).then_some(SPLIT)
     }
 
     /// Returns `true` if the promoted replica fell silent before the timeout of the failover, or if
@@ -165,6 +171,7 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         self.reverted.delivered(delivery);
         self.demotions.delivered(delivery);
         self.hellos.note(delivery);
+        self.splits.note(delivery);
         self.pongs.note(delivery);
     }
 
@@ -191,7 +198,8 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
                     self.lacks_replica = false;
                     self.promotions.insert(look.node, look.at);
                 }
-                Fact::Sentinel(SentinelEvent::TryFailover { .. }) => {
+                Fact::Sentinel(SentinelEvent::TryFailover { epoch, .. }) => {
+                    self.splits.begin(*epoch, look.at);
                     self.exclusions.remove(&look.node);
                 }
                 _ => {}

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{
-    EventId, Evidence, InvariantInfo, InvariantKind, Look, Meaning, NodeId, Reads, Violation,
+    Delivery, EventId, Evidence, Invariant, InvariantInfo, InvariantKind, Look, Meaning, NodeId,
+    Reads, Violation,
 };
 
 use super::unsaved::{UNSAVED, Unsaved};
@@ -14,6 +15,7 @@ use crate::redis::config::RedisConfig;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::own_config;
+use crate::redis::roles::RedisRole;
 use crate::redis::sentinel::start::configured;
 use crate::vec_map::VecMap;
 
@@ -57,6 +59,52 @@ impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
 
     fn meanings(&self) -> Vec<Meaning> {
         self.evidence.clone()
+    }
+}
+
+/// [`OneLeaderPerEpoch`] with the deliveries, which show the peers that a leader had to know.
+#[derive(Debug, Default)]
+pub(super) struct Leaders {
+    rule: OneLeaderPerEpoch,
+    exercised: u64,
+}
+
+impl Invariant<RedisNode> for Leaders {
+    fn name(&self) -> &'static str {
+        OneLeaderPerEpoch::INFO.name
+    }
+
+    fn reads(&self, config: &RedisConfig) -> Reads {
+        OneLeaderPerEpoch::reads(config)
+    }
+
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Sentinel(_))
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        self.rule.unsaved.delivered(delivery);
+    }
+
+    fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
+        for (event, fact) in look.facts() {
+            let result = self.rule.check(fact, event, look);
+            self.exercised += u64::from(!matches!(result, Ok(false)));
+            result?;
+        }
+        Ok(())
+    }
+
+    fn meanings(&self) -> Vec<Meaning> {
+        self.rule.meanings()
+    }
+
+    fn exercised(&self) -> u64 {
+        self.exercised
     }
 }
 

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use sim_engine::{Delivery, Look, Moment, NodeId};
 
-use super::overlap::{View, hello_in};
+use super::overlap::View;
+use super::replies::hello_in;
 use crate::redis::RedisNode;
 use crate::redis::invariants::slot;
 use crate::redis::roles::sentinels;

@@ -4,15 +4,15 @@ use std::collections::BTreeSet;
 
 use sim_engine::{Delivery, Look, NodeId, NodeList};
 
+use super::replies::hello_in;
 use super::sentinel;
 use super::unsaved::Unsaved;
 use crate::redis::RedisNode;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
-use crate::redis::message::Message;
 use crate::redis::roles::{RedisRole, sentinels};
 use crate::redis::sentinel::start::first_master;
-use crate::redis::state::{Command, Hello};
+use crate::redis::state::Hello;
 use crate::vec_map::VecMap;
 
 pub(super) const OVERLAP: &str = "overlapping failovers leave two masters in one epoch (Redis, \
@@ -23,16 +23,6 @@ const FORCED: &str = "a failover by command needs no votes, so two can have one 
                       sentinel.c, sentinelFailoverWaitStart)";
 const RESET: &str = "SENTINEL RESET during a failover keeps the new epoch with the old master \
                      (Redis, sentinel.c, sentinelResetMaster)";
-
-/// Returns a hello message, whether its Sentinel publishes it or a server relays it.
-pub(super) fn hello_in(message: &Message) -> Option<&Hello> {
-    match message {
-        Message::Hello(hello) | Message::Command { command: Command::Publish(hello), .. } => {
-            Some(hello)
-        }
-        _ => None,
-    }
-}
 
 /// The configuration that a Sentinel announces.
 #[derive(Clone, Copy, Debug)]
@@ -113,6 +103,7 @@ impl Failovers {
     /// address (`sentinelProcessHelloMessage` in `sentinel.c`).
     pub(super) fn note(&mut self, delivery: &Delivery<'_, RedisNode>) {
         let Some(hello) = hello_in(delivery.message) else { return };
+        self.unsaved.delivered(delivery);
         let Some(leader) = sentinel(delivery.memory(delivery.to)) else { return };
         let choice = leader.current_master();
         let is_restored = hello.master == leader.master().node && hello.master != choice;

@@ -7,7 +7,7 @@ use crate::redis::RedisNode;
 use crate::redis::invariants::slot;
 use crate::redis::message::Message;
 use crate::redis::sentinel::link::number;
-use crate::redis::state::{Refusal, Reply};
+use crate::redis::state::{Command, Hello, Refusal, Reply};
 
 /// The priority and the offset that a Sentinel assumes for a replica.
 const UNKNOWN: (u32, u64) = (100, 0);
@@ -56,6 +56,16 @@ pub(super) const fn is_pong(message: &Message) -> bool {
             reply: Reply::Pong | Reply::Error(Refusal::Loading | Refusal::MasterDown),
         }
     )
+}
+
+/// Returns a hello message, whether its Sentinel publishes it or a server relays it.
+pub(super) fn hello_in(message: &Message) -> Option<&Hello> {
+    match message {
+        Message::Hello(hello) | Message::Command { command: Command::Publish(hello), .. } => {
+            Some(hello)
+        }
+        _ => None,
+    }
 }
 
 impl Replies {

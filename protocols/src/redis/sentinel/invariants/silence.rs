@@ -141,6 +141,12 @@ impl Invariant<RedisNode> for SilenceIsNoticed {
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         for (_, fact) in look.facts() {
             self.pongs.record(look, fact);
+            // The next script must be killed, too.
+            if let Fact::Sentinel(SentinelEvent::About { name: "-sdown", of }) = fact {
+                let backlog = slot(slot(&mut self.backlogs, look.node), of.node);
+                backlog.busy = 0;
+                backlog.has_kill = false;
+            }
         }
         let backlogs = slot(&mut self.backlogs, look.node);
         for (_, to, message) in look.sent() {

@@ -3,8 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Instant, Look, NodeId};
+use sim_engine::{Delivery, Effect, EventId, Instant, Look, NodeId};
 
+use super::replies::hello_in;
 use crate::kit::quorum::majority;
 use crate::redis::RedisNode;
 use crate::redis::events::SentinelEvent;
@@ -28,6 +29,8 @@ pub(super) struct Unsaved {
     restarted: BTreeSet<NodeId>,
     /// The peers that each Sentinel has not discovered since its last reset.
     dropped: BTreeMap<NodeId, BTreeSet<NodeId>>,
+    /// For each Sentinel that has lost peers, the first hello message of each other one since then.
+    heard: BTreeMap<NodeId, BTreeMap<NodeId, EventId>>,
     /// The latest epoch in which another Sentinel has voted for each one.
     supported: BTreeMap<NodeId, u64>,
     /// The last start of each Sentinel.
@@ -46,6 +49,16 @@ struct Start {
 }
 
 impl Unsaved {
+    #[inline]
+    pub(super) fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        if !self.heard.is_empty()
+            && let Some(hello) = hello_in(delivery.message)
+            && let Some(heard) = self.heard.get_mut(&delivery.to)
+        {
+            heard.entry(hello.sentinel).or_insert(delivery.event);
+        }
+    }
+
     pub(super) fn note(&mut self, fact: &Fact, look: &Look<'_, RedisNode>) {
         match fact {
             Fact::Sentinel(SentinelEvent::Monitor { .. }) => {
@@ -53,6 +66,9 @@ impl Unsaved {
                 self.starts.insert(look.node, Start { at: look.at, wipes });
                 if look.node_list().had_disk_error(look.node) {
                     self.restarted.insert(look.node);
+                }
+                if wipes > 0 || self.has(look.node) || self.heard.contains_key(&look.node) {
+                    self.heard.insert(look.node, BTreeMap::new());
                 }
                 // The file keeps the peers until the first change after the reset.
                 let saved = look.durable(look.node).monitor.as_ref();
@@ -63,6 +79,7 @@ impl Unsaved {
             Fact::Sentinel(SentinelEvent::About { name: "+reset-master", .. }) => {
                 let peers = sentinels(look.node_list()).filter(|peer| *peer != look.node);
                 self.dropped.insert(look.node, peers.collect());
+                self.heard.insert(look.node, BTreeMap::new());
             }
             Fact::Sentinel(SentinelEvent::About { name: "+sentinel", of }) => {
                 self.dropped.entry(look.node).or_default().remove(&of.node);
@@ -107,7 +124,8 @@ impl Unsaved {
     /// The known limit by which the file of the Sentinel of this step lacks some of the others.
     fn limit_of_lost_peers(&self, look: &Look<'_, RedisNode>) -> Option<&'static str> {
         let file = look.durable(look.node).monitor.as_ref();
-        let known = 1 + file.map_or(0, |file| file.sentinels.len());
+        let known =
+            self.count_known(look, |peer| file.is_some_and(|it| it.sentinels.contains(peer)));
         if majority(known) >= majority(sentinels(look.node_list()).count()) {
             None
         } else if look.node_list().wipes(look.node) > 0 {
@@ -117,10 +135,32 @@ impl Unsaved {
         }
     }
 
+    /// The number of Sentinels that the winner of an election in this step had to count: itself,
+    /// the listed ones, and those whose hello message had reached it.
+    fn count_known(
+        &self,
+        look: &Look<'_, RedisNode>,
+        is_listed: impl Fn(&NodeId) -> bool,
+    ) -> usize {
+        // The fact of the election can have waited for the disk.
+        let election = look.released.iter().find(|released| {
+            matches!(
+                released.effect,
+                Effect::Emit(Fact::Sentinel(SentinelEvent::ElectedLeader { .. }))
+            )
+        });
+        let elected_in = election.map_or(look.event, |released| released.cause);
+        let first_hello = |peer: &NodeId| self.heard.get(&look.node)?.get(peer);
+        let was_heard = |peer: &NodeId| first_hello(peer).is_some_and(|hello| *hello < elected_in);
+        let all = sentinels(look.node_list());
+        all.filter(|peer| *peer == look.node || is_listed(peer) || was_heard(peer)).count()
+    }
+
     /// Returns `true` if a reset lets a minority of all Sentinels elect the one of this step.
     fn needs_no_majority(&self, look: &Look<'_, RedisNode>) -> bool {
         let all = sentinels(look.node_list()).count();
-        let known = all - self.dropped.get(&look.node).map_or(0, BTreeSet::len);
+        let dropped = self.dropped.get(&look.node);
+        let known = self.count_known(look, |peer| dropped.is_none_or(|it| !it.contains(peer)));
         let quorum = usize::try_from(own_config(look).sentinel.quorum).unwrap_or(usize::MAX);
         majority(known).max(quorum) < majority(all)
     }
