@@ -637,6 +637,7 @@ fn output_as_p(folder: &Folder, words: &str) -> String {
 fn hints_and_reports_have_the_name_that_was_called() {
     let folder = Folder::new("hints");
     let failing = "raft-figure8-indirect-commit --mutant commit-old-term --seeds 0..1 --no-files";
+    let unmet = r#"raft-elect-split-vote --set expect={"violates":["election-safety"]}"#;
     for (words, command) in [
         ("--help", "  ./p split-brain"),
         ("audit --help", "  ./p audit compose.yml"),
@@ -646,7 +647,7 @@ fn hints_and_reports_have_the_name_that_was_called() {
         ("explain qqqqqqqq --lang zh", "`./p explain --lang zh`"),
         ("registry-same-faults --lang zh --no-files", "重现：./p registry-same-faults"),
         (format!("sweep {failing}").as_str(), "  ./p raft-figure8"),
-        (format!("test {failing}").as_str(), "  ./p raft-figure8"),
+        (format!("test {unmet} --seeds 0..1 --no-files").as_str(), "  ./p sweep raft-elect"),
     ] {
         let text = output_as_p(&folder, words);
         assert!(text.contains(command) && !text.contains("partitura "), "{words}: {text}");

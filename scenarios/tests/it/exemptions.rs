@@ -122,7 +122,7 @@ fn the_symptom_of_a_known_limit_fails_without_its_cause() {
     ] {
         let run = read(&format!("tests/testdata/regressions/{file}.json"));
         folder.file("s.json", &run.to_string());
-        let words = format!("s.json{variant} --no-files --format json");
+        let words = format!("s.json{variant} --format json");
         assert_result(&folder, &format!("{words} --set expect.exemptions=false"), 0, invariant);
         let violated = format!("`{invariant}` was violated");
         assert_result(&folder, &format!("{words} --mutant {mutant}"), 1, &violated);

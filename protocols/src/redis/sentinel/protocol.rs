@@ -46,10 +46,13 @@ impl Protocol for RedisSentinel {
     const KEEPS_ADDRESSES: bool = true;
     /// Any replica can take over, so all must have a write on disk. A leader does not vote until
     /// its failover has ended, so none can overlap with it if all Sentinels must vote. They must
-    /// know all replicas before the first failover.
+    /// know all replicas before the first failover. A master without replicas has no backlog, so a
+    /// write leaves its offset at 0, and `WAIT` counts a replica that has not loaded its snapshot.
     const STRICT: &'static [Strict] = &[Strict::under(STRICT_FAULTS).calm().with_fields(&[
         ("config.appendonly", "true"),
         ("config.appendfsync", "always"),
+        ("config.min_replicas_to_write", "1"),
+        ("config.min_replicas_max_lag", "10s"),
         ("config.sentinel.quorum", "{sentinels}"),
         ("role.sentinel.discovers", "false"),
         ("role.client.wait", r#"{"replicas": {replicas}, "timeout": "500ms"}"#),

@@ -112,7 +112,7 @@ impl Member {
     pub fn step(&mut self, cx: &mut Cx<'_>, event: EventOf, out: &mut Out) {
         let was_replicating = self.is_replicating();
         let was_starting = matches!(event, Event::Started) || self.server.is_starting();
-        let is_held = self.is_stuck_in_migration(cx) && !is_of_transfer(&event);
+        let is_held = self.is_stuck_in_migration(cx);
         let turn = if self.transfer.is_some() && is_of_transfer(&event) {
             Turn::Process(event)
         } else {
