@@ -109,6 +109,8 @@ struct Member {
     id: NodeId,
     /// The number of committed entries that it lacked at the begin of the recovery.
     backlog: u64,
+    /// The same up to the first entry of a new leader with the longest log.
+    uncommitted_backlog: u64,
     /// The highest index that it has acknowledged since then.
     matched: u64,
     /// When it last acknowledged a higher index or a part of a snapshot.
@@ -122,6 +124,8 @@ pub(super) struct FollowersCatchUp {
     watch: RecoveryWatch,
     committed: u64,
     target: u64,
+    /// Whether a leader has committed an entry during the recovery.
+    has_committed: bool,
     /// The configuration at the begin of the recovery.
     configuration: Vec<NodeId>,
     members: Vec<Member>,
@@ -137,9 +141,13 @@ impl FollowersCatchUp {
         self.configuration = Server::members(recovery);
         self.allegiances = Allegiances::default();
         self.backlog = None;
+        self.has_committed = false;
+        let lengths = self.configuration.iter().map(|id| recovery.durable(*id).log.last_index());
+        let no_op = lengths.max().unwrap_or(0) + 1;
         let member = |id: &NodeId| Member {
             id: *id,
             backlog: self.target.saturating_sub(common_prefix(recovery, *id)),
+            uncommitted_backlog: no_op.saturating_sub(common_prefix(recovery, *id)),
             matched: 0,
             advanced_at: None,
         };
@@ -167,13 +175,22 @@ impl FollowersCatchUp {
     /// The flow control of the settings limits the entries per round trip. A member that still
     /// advances is not late if its backlog takes more than the half of the time limit that an
     /// election leaves.
-    fn slow_transfer(member: &Member, recovery: &Recovery<'_>) -> Option<String> {
+    fn slow_transfer(member: &Member, backlog: u64, recovery: &Recovery<'_>) -> Option<String> {
         let silence = recovery.at.since(member.advanced_at?);
         if silence > recovery.config().election_timeout.max.times(2) {
             return None;
         }
-        let need = Timing::of(recovery).replication(member.backlog).times(2);
+        let need = Timing::of(recovery).replication(backlog).times(2);
         too_slow("the transfer of the log", need, recovery.window.length())
+    }
+
+    /// A new leader may not know the commit index. It learns it only when a majority has its whole
+    /// log (section 5.4.2).
+    fn slow_first_commit(&self, recovery: &Recovery<'_>) -> Option<String> {
+        if self.has_committed {
+            return None;
+        }
+        self.members.iter().find_map(|it| Self::slow_transfer(it, it.uncommitted_backlog, recovery))
     }
 
     fn has_rejoined(&self, id: NodeId, recovery: &Recovery<'_>) -> bool {
@@ -196,7 +213,8 @@ impl FollowersCatchUp {
         let Some(server) = server else { return Ok(()) };
         let name = recovery.node_list().name(member.id);
         let why = if server.commit < self.target {
-            if let Some(why) = Self::slow_transfer(member, recovery) {
+            let own = Self::slow_transfer(member, member.backlog, recovery);
+            if let Some(why) = own.or_else(|| self.slow_first_commit(recovery)) {
                 self.backlog = Some(why);
                 return Ok(());
             }
@@ -224,6 +242,7 @@ impl Invariant<RaftNode> for FollowersCatchUp {
         for (_, fact) in look.facts() {
             if let Fact::Committed { index, .. } = fact {
                 self.committed = self.committed.max(*index);
+                self.has_committed = true;
             }
         }
         if self.watch.is_on() {
