@@ -9,8 +9,8 @@ use crate::folder::Folder;
 
 /// The bit of `SIGINT` in a set of signals.
 const INTERRUPT: u64 = 1 << 1;
-/// The clock ticks of CPU time after which a search has results: a quarter of a second.
-const TICKS_MIN: u64 = 25;
+/// The clock ticks of CPU time after which a search has results even on a slow machine: 1.5 s.
+const TICKS_MIN: u64 = 150;
 
 fn handles_interrupt(process: u32) -> bool {
     let status = std::fs::read_to_string(format!("/proc/{process}/status")).unwrap();
