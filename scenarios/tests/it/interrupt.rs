@@ -9,8 +9,10 @@ use crate::folder::Folder;
 
 /// The bit of `SIGINT` in a set of signals.
 const INTERRUPT: u64 = 1 << 1;
-/// The clock ticks of CPU time after which a search has results even on a slow machine: 1.5 s.
-const TICKS_MIN: u64 = 150;
+/// The clock ticks of CPU time after which a search is under way: a quarter of a second.
+const TICKS_MIN: u64 = 25;
+/// Those after which a sweep has counted its first seeds, even on a slow machine.
+const TICKS_OF_SWEEP: u64 = 150;
 
 fn handles_interrupt(process: u32) -> bool {
     let status = std::fs::read_to_string(format!("/proc/{process}/status")).unwrap();
@@ -25,7 +27,7 @@ fn ticks(process: u32) -> u64 {
 }
 
 /// Interrupts a command that would not end. Returns its exit code and its output.
-fn interrupted(folder: &Folder, words: &str) -> (Option<i32>, String) {
+fn interrupted(folder: &Folder, words: &str, ticks_min: u64) -> (Option<i32>, String) {
     let mut command = folder.command(words);
     let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let process = child.id();
@@ -34,7 +36,7 @@ fn interrupted(folder: &Folder, words: &str) -> (Option<i32>, String) {
         pause();
     }
     let at_start = ticks(process);
-    while handles_interrupt(process) && ticks(process) < at_start + TICKS_MIN {
+    while handles_interrupt(process) && ticks(process) < at_start + ticks_min {
         pause();
     }
     let signal = format!("kill -s INT {process}");
@@ -47,7 +49,7 @@ fn interrupted(folder: &Folder, words: &str) -> (Option<i32>, String) {
 fn a_sweep_saves_the_failure_that_it_has_found() {
     let folder = Folder::new("interrupt");
     let words = "sweep raft-chaos --mutant no-log-check --seeds 0..100000000 --jobs 1 --out out";
-    let (code, text) = interrupted(&folder, words);
+    let (code, text) = interrupted(&folder, words, TICKS_OF_SWEEP);
     assert!(code == Some(1) && text.contains("first in seed 0"), "{text}");
     assert!(folder.names("out/failures").iter().any(|name| name.starts_with("raft-chaos-raft-0-")));
     assert!(folder.names("out").iter().all(|name| !name.starts_with('.')));
@@ -62,7 +64,7 @@ fn a_search_without_a_failure_is_undecided() {
         "explore election.json --faults 6 --budget 10m",
         "mutants --protocol raft --seeds 0..100000000",
     ] {
-        let (code, text) = interrupted(&folder, &format!("{words} --jobs 1"));
+        let (code, text) = interrupted(&folder, &format!("{words} --jobs 1"), TICKS_MIN);
         assert!(code == Some(3) && text.contains("interrupted"), "{words}: {code:?}: {text}");
     }
 }
@@ -70,6 +72,6 @@ fn a_search_without_a_failure_is_undecided() {
 #[test]
 fn a_check_of_determinism_is_undecided() {
     let folder = Folder::new("interrupt-verify");
-    let (code, text) = interrupted(&folder, "verify raft-elect --seeds 0..100000000");
+    let (code, text) = interrupted(&folder, "verify raft-elect --seeds 0..100000000", TICKS_MIN);
     assert!(code == Some(3) && text.contains("interrupted"), "{code:?}: {text}");
 }
