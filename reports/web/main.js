@@ -21,6 +21,7 @@ function linkQuery() {
 
 /** Writes the position into the address and returns that. */
 function saveLink() {
+  clearTimeout(saving);
   const { faults, base, skipsLaterSteps, past } = whatIf.changes;
   const options = whatIf.isChanged ? [base && "of=1", skipsLaterSteps && "skip=1", past && `past=${past}`] : [];
   const isLive = document.body.classList.contains("live");
@@ -30,11 +31,21 @@ function saveLink() {
   return location.href;
 }
 
+/** Browsers limit how often the address may change. */
+function saveLinkSoon() {
+  clearTimeout(saving);
+  const { hash } = location;
+  saving = setTimeout(() => {
+    // "Back" changes the address some time before `hashchange`, which must still find it.
+    if (location.hash === hash) saveLink();
+  }, 150);
+}
+
 /** Opens a link to this page; "Back" of the browser returns. @param {string} hash */
 function navigate(hash) {
   saveLink();
   history.pushState(null, "", `#${hash}`);
-  openLink();
+  openLink().then(saveLink);
 }
 
 /** @param {URLSearchParams} query @returns {Changes} */
@@ -83,11 +94,7 @@ readRuns(document.getElementById("runs")?.textContent ?? "").then((runs) => {
     html("main", {}, player.stages, player.details, player.card.element),
   );
   player.load(runs);
-  // Browsers limit how often the address may change.
-  player.addEventListener("move", () => {
-    clearTimeout(saving);
-    saving = setTimeout(saveLink, 150);
-  });
+  player.addEventListener("move", saveLinkSoon);
   addEventListener("resize", () => player.fit());
   addEventListener("hashchange", openLink);
   openLink().then(() => whatIf.isBehind()).then((isBehind) => isBehind && controls.withdrawWhatIf());

@@ -88,6 +88,19 @@ test("while a question is open, no text, key or frame shows what follows", async
   await page.waitForSelector("#ask");
 });
 
+test("an address from the history is kept until the browser announces it", async () => {
+  await openPlayer("split-brain");
+  const hash = await page.evaluate(async () => {
+    player.dispatchEvent(new Event("move"));
+    // Like "Back" on a busy machine, this changes the address without `hashchange`.
+    history.replaceState(null, "", "#question=1");
+    // Timers fire in order, so this one follows that of the player.
+    await new Promise((resolve) => setTimeout(resolve, 200));
+    return location.hash;
+  });
+  assert.equal(hash, "#question=1");
+});
+
 test("a message in flight at the stop has no fate", async () => {
   await openPlayer("split-brain");
   await assertNone(() => player.run.messages.filter(({ sent, end }) => sent < end).slice(0, 60).filter(({ id, sent }) => {
