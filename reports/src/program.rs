@@ -35,3 +35,12 @@ pub fn as_called(command: &str) -> String {
         _ => command.to_owned(),
     }
 }
+
+/// Quotes a word for a shell if necessary.
+pub fn quoted(word: &str) -> String {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=@+:,%".contains(c);
+    if word.chars().all(is_plain) && !word.is_empty() {
+        return word.to_owned();
+    }
+    format!("'{}'", word.replace('\'', r"'\''"))
+}

@@ -58,6 +58,10 @@ pub(super) const IDLE_BACKUP: Mutant = Mutant("idle-backup");
 pub(super) const ENDLESS_PRE_COMMIT: Mutant = Mutant("endless-pre-commit");
 /// With quorums, a coordinator commits after the first acknowledgement of its pre-commit.
 pub(super) const COMMIT_WITHOUT_QUORUM: Mutant = Mutant("commit-without-quorum");
+/// A coordinator ignores the refusal of its pre-commit.
+pub(super) const IGNORES_REFUSAL: Mutant = Mutant("ignores-refusal");
+/// A prepared participant takes a duplicate for a new request to vote.
+pub(super) const REOPENS_VOTE: Mutant = Mutant("reopens-vote");
 
 // The mutants of both protocols.
 const EARLY_YES: MutantInfo = bug(
@@ -202,5 +206,15 @@ pub(super) const ALL_3: &[MutantInfo] = &[
         COMMIT_WITHOUT_QUORUM,
         "with quorums, a coordinator commits after the first acknowledgement of its pre-commit",
         &["commit-quorum", "agreement"],
+    ),
+    bug(
+        IGNORES_REFUSAL,
+        "a coordinator ignores the refusal of its pre-commit",
+        &["abort-validity"],
+    ),
+    bug(
+        REOPENS_VOTE,
+        "a prepared participant takes a duplicate for a new request to vote",
+        &["abort-validity"],
     ),
 ];

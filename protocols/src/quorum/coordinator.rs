@@ -108,6 +108,9 @@ impl Router<Replica> for Coordinator {
                 (round, register.record)
             }
             (Message::ReadReply { round, register }, Phase::Returned(latest)) => {
+                if cx.mutant(mutants::NO_LATE_REPAIR) {
+                    return Next::Wait;
+                }
                 if self.round.record(round, from, register.record) {
                     Self::repair(cx, latest, (from, register.record), out);
                 }
@@ -285,7 +288,9 @@ impl Coordinator {
         if copies < write && (is_write || !cx.mutant(mutants::WRITE_BACK_TO_ONE)) {
             return Next::Wait;
         }
-        self.phase = Phase::Idle;
+        if is_write && cx.mutant(mutants::WRITE_RETURNS_VALUE) {
+            return Next::Finish(Ending::Ok(Reply::Value(register.record.value)));
+        }
         if is_write {
             let version = register.record.version;
             out.emit(Fact::WriteCompleted { register, version, copies, replicas });
@@ -303,6 +308,9 @@ impl Coordinator {
         out: &mut Out<Replica>,
     ) {
         let is_outdated = record.version < register.record.version;
+        if cx.mutant(mutants::ALWAYS_REPAIRS) && is_outdated {
+            return out.send(replica, Message::Repair { register });
+        }
         if is_outdated && cx.config().read_repair && !cx.mutant(mutants::NO_READ_REPAIR) {
             out.send(replica, Message::Repair { register });
             out.emit(Fact::ReplicaRepaired { replica, register });

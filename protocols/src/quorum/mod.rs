@@ -53,8 +53,8 @@ pub use server::Replica;
 pub use state::{Record, Register, Registers, Version};
 
 use sim_engine::{
-    DiskSpec, Duration, Exemption, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList,
-    Protocol, Setting, SetupError, Strict,
+    DiskSpec, Duration, Invariant, InvariantInfo, Lexicon, Link, MutantInfo, NodeList, Protocol,
+    Setting, SetupError, Strict,
 };
 
 use crate::kit::time_bounds::Delays;
@@ -114,15 +114,6 @@ impl Protocol for Quorum {
         disk: DiskSpec,
     ) -> Result<Duration, &'static str> {
         invariants::replies(config, Delays::of(link, disk)).recovery_time()
-    }
-
-    fn exemptions(config: &QuorumConfig, _: &[&str]) -> Vec<Exemption> {
-        let mut exemptions = Vec::new();
-        if !config.read_repair {
-            let reason = "without read repair, a replica that has missed a write stays behind";
-            exemptions.push(Exemption { invariant: invariants::CONVERGENCE.name, reason });
-        }
-        exemptions
     }
 
     fn subtitle(config: &QuorumConfig) -> Vec<String> {

@@ -22,6 +22,14 @@ pub const NO_WRITER: Mutant = Mutant("no-writer");
 pub const STORE_OLDER: Mutant = Mutant("store-older");
 /// A client does not update replicas with an older version.
 pub const NO_READ_REPAIR: Mutant = Mutant("no-read-repair");
+/// A client does not repair a replica that replies after the read has returned.
+pub(super) const NO_LATE_REPAIR: Mutant = Mutant("no-late-repair");
+/// A client repairs replicas although read repair is off.
+pub(super) const ALWAYS_REPAIRS: Mutant = Mutant("always-repairs");
+/// A client ignores its own time limit.
+pub(super) const IGNORES_GIVE_UP: Mutant = Mutant("ignores-give-up");
+/// A write returns a value, like a read.
+pub(super) const WRITE_RETURNS_VALUE: Mutant = Mutant("write-returns-value");
 
 /// All mutants.
 pub(super) const ALL: &[MutantInfo] = &[
@@ -66,4 +74,12 @@ pub(super) const ALL: &[MutantInfo] = &[
         "a client does not update replicas that replied with an older version",
         &["convergence"],
     ),
+    bug(
+        NO_LATE_REPAIR,
+        "a client does not repair a replica that replies after the read has returned",
+        &["convergence"],
+    ),
+    bug(ALWAYS_REPAIRS, "a client repairs replicas although read repair is off", &["convergence"]),
+    bug(IGNORES_GIVE_UP, "a client ignores its own time limit", &["valid-endings"]),
+    bug(WRITE_RETURNS_VALUE, "a write returns a value, like a read", &["valid-endings"]),
 ];

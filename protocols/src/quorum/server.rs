@@ -40,6 +40,9 @@ impl Service for Replica {
             times.client_retry = settings.retry.unwrap_or(times.client_retry);
             times.client_give_up = settings.give_up.unwrap_or(times.client_give_up);
         }
+        if cx.mutant(mutants::IGNORES_GIVE_UP) {
+            times.client_give_up = cx.config().client_give_up;
+        }
         times.into()
     }
 

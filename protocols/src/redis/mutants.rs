@@ -57,6 +57,20 @@ pub const LOADING_AFTER_RESTART: Mutant = Mutant("loading-after-restart");
 pub const SILENT_AFTER_RESTART: Mutant = Mutant("silent-after-restart");
 /// `SET` with `NX` replaces a key that exists.
 pub(super) const IGNORE_NX: Mutant = Mutant("ignore-nx");
+/// A master ignores stop-writes-on-bgsave-error.
+pub(super) const IGNORE_SNAPSHOT_ERROR: Mutant = Mutant("ignore-snapshot-error");
+/// `WAIT` blocks although enough replicas have the write.
+pub(super) const WAIT_ALWAYS_BLOCKS: Mutant = Mutant("wait-always-blocks");
+/// A soft limit of 0 for the output buffer drops replicas.
+pub(super) const ZERO_IS_A_LIMIT: Mutant = Mutant("zero-is-a-limit");
+/// `FAILOVER TO` hands over to the first replica with all writes.
+pub(super) const IGNORE_FAILOVER_TARGET: Mutant = Mutant("ignore-failover-target");
+/// A master accepts `FAILOVER` with `FORCE` but without a target.
+pub(super) const FORCE_WITHOUT_TARGET: Mutant = Mutant("force-without-target");
+/// A master refuses `FAILOVER` without a target.
+pub(super) const FAILOVER_NEEDS_TARGET: Mutant = Mutant("failover-needs-target");
+/// `CLIENT PAUSE` ends after half of its time.
+pub(super) const SHORT_PAUSE: Mutant = Mutant("short-pause");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
@@ -182,6 +196,37 @@ pub const ALL: &[MutantInfo] = &[
         &["requests-answered", "operations-succeed"],
     ),
     bug(IGNORE_NX, "SET with NX replaces a key that exists", &["replies-fit-commands"]),
+    bug(SHORT_PAUSE, "CLIENT PAUSE ends after half of its time", &["commands-take-effect"]),
+    bug(
+        FAILOVER_NEEDS_TARGET,
+        "a master refuses FAILOVER without a target",
+        &["commands-take-effect"],
+    ),
+    bug(
+        FORCE_WITHOUT_TARGET,
+        "a master accepts FAILOVER with FORCE but without a target",
+        &["commands-take-effect"],
+    ),
+    bug(
+        IGNORE_FAILOVER_TARGET,
+        "FAILOVER TO hands over to the first replica with all writes",
+        &["commands-take-effect"],
+    ),
+    bug(
+        ZERO_IS_A_LIMIT,
+        "a soft limit of 0 for the output buffer drops replicas",
+        &["commands-take-effect"],
+    ),
+    bug(
+        WAIT_ALWAYS_BLOCKS,
+        "WAIT blocks although enough replicas have the write",
+        &["replies-fit-commands"],
+    ),
+    bug(
+        IGNORE_SNAPSHOT_ERROR,
+        "a master ignores stop-writes-on-bgsave-error",
+        &["replies-fit-commands"],
+    ),
 ];
 
 const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {

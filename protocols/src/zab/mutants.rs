@@ -63,6 +63,14 @@ pub(super) const OWN_EPOCH_ONLY: Mutant = Mutant("own-epoch-only");
 pub(super) const DROPS_SYNCS: Mutant = Mutant("drops-syncs");
 /// A server that receives no vote repeats its own only once.
 pub(super) const REPEATS_VOTE_ONCE: Mutant = Mutant("repeats-vote-once");
+/// A learner answers a `sync` without its leader.
+pub(super) const LOCAL_SYNC: Mutant = Mutant("local-sync");
+/// A read overtakes the waiting calls of its connection.
+pub(super) const READS_OVERTAKE: Mutant = Mutant("reads-overtake");
+/// A server confirms `addWatch` without setting the watch.
+pub(super) const IGNORES_ADD_WATCH: Mutant = Mutant("ignores-add-watch");
+/// A server sets a persistent watch along with each requested one.
+pub(super) const WATCHES_PERSIST: Mutant = Mutant("watches-persist");
 
 const fn bug(mutant: Mutant, about: &'static str, violates: &'static [&'static str]) -> MutantInfo {
     MutantInfo { mutant, about, class: MutantClass::Bug, violates }
@@ -108,7 +116,7 @@ pub(super) const ALL: &[MutantInfo] = &[
     bug(
         VOTE_WITHOUT_ZXID,
         "votes ignore the zxid, and a leader accepts followers with a later history",
-        &["leader-completeness", "state-machine-safety", "durability"],
+        &["leader-completeness", "state-machine-safety", "durability", "epoch-order"],
     ),
     bug(
         EPOCH_NOT_DURABLE,
@@ -168,7 +176,7 @@ pub(super) const ALL: &[MutantInfo] = &[
     bug(
         JOIN_WITHOUT_LEADER,
         "a server joins a leader from which it has not heard itself",
-        &["leader-established", "requests-answered"],
+        &["leader-established", "requests-answered", "epoch-order"],
     ),
     bug(
         CHECK_WITHOUT_PROPOSALS,
@@ -200,7 +208,7 @@ pub(super) const ALL: &[MutantInfo] = &[
     bug(
         OWN_EPOCH_ONLY,
         "a leader chooses its epoch without the accepted epochs of its learners",
-        &["servers-rejoin", "leader-established", "requests-answered"],
+        &["servers-rejoin", "leader-established", "requests-answered", "epoch-order"],
     ),
     bug(
         DROPS_SYNCS,
@@ -211,5 +219,21 @@ pub(super) const ALL: &[MutantInfo] = &[
         REPEATS_VOTE_ONCE,
         "a server that receives no vote repeats its own only once",
         &["servers-rejoin", "leader-established", "requests-answered"],
+    ),
+    bug(LOCAL_SYNC, "a learner answers a `sync` without its leader", &["session-order"]),
+    bug(
+        READS_OVERTAKE,
+        "a read overtakes the waiting calls of its connection",
+        &["session-order", "sequential-consistency", "watch-order"],
+    ),
+    bug(
+        IGNORES_ADD_WATCH,
+        "a server confirms `addWatch` without setting the watch",
+        &["watch-order"],
+    ),
+    bug(
+        WATCHES_PERSIST,
+        "a server sets a persistent watch along with each requested one",
+        &["watch-order"],
     ),
 ];

@@ -55,7 +55,7 @@ impl<'r> Comparison<'r> {
     /// Title and lesson. Those of the scenario describe only its expected, unchanged run.
     fn headline(&self) -> (String, &str) {
         let first = self.systems[0].report;
-        let is_random = first.command.ends_with("--randomize");
+        let is_random = first.command.ends_with(" --randomize");
         match first.changes_text().or_else(|| is_random.then(|| "random settings".to_owned())) {
             None if self.unmet().is_empty() => (first.title.clone(), &first.lesson),
             None => (format!("{} with seed {}", first.scenario, first.outcome.seed), ""),

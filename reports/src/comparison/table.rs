@@ -76,7 +76,7 @@ impl Comparison<'_> {
                 let _infallible = writeln!(out, "  {}: {}", system.report.system, translate(&note));
             }
         }
-        let command = as_called(&self.systems[0].report.command);
+        let command = as_called(&self.systems[0].report.full_command());
         let colon = if lang::current().is_some() { "：" } else { ": " };
         let repeat = format!("{}{colon}{command}", translate("Repeat"));
         // Like the lesson, a result belongs to the expected, unchanged run.

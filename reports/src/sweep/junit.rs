@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::summary::{InvariantTally, Judgment, Replayed, SweepSummary, replayed};
+use crate::program::quoted;
 
 /// The rows of failures as text, by the label of the sweep and the invariant.
 #[doc(hidden)]
@@ -115,7 +116,8 @@ fn status(
         };
         status.set_message(format!("{why} at {}: {}", violation.at, violation.why));
         status.set_type(invariant.name.clone());
-        let file = violation.failure.iter().map(|file| format!("partitura replay {file}"));
+        let file =
+            violation.failure.iter().map(|file| format!("partitura replay {}", quoted(file)));
         let mut lines: Vec<String> = [violation.command.clone()].into_iter().chain(file).collect();
         lines.extend(rows.map(|rows| format!("\n{rows}")));
         status.set_description(lines.join("\n"));

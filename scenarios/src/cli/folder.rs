@@ -129,12 +129,19 @@ fn read(path: &Path) -> Option<Value> {
     serde_json::from_slice(&std::fs::read(path).ok()?).ok()
 }
 
-/// A command without `--system`, which selects a part of the same run, and without `./`.
-fn plain(command: &str) -> String {
-    let command = command.replacen(" ./", " ", 1);
-    let Some((before, after)) = command.split_once(" --system ") else { return command };
-    let rest = after.split_once(' ').map_or("", |(_, rest)| rest);
-    format!("{before} {rest}").trim_end().to_owned()
+/// The words of a command without `--system`, which selects a part of the same run, and
+/// without `./`.
+fn plain(command: &str) -> Vec<String> {
+    let mut words = shlex::Shlex::new(command);
+    let mut kept = Vec::new();
+    while let Some(word) = words.next() {
+        if word == "--system" {
+            words.next();
+        } else {
+            kept.push(word.trim_start_matches("./").to_owned());
+        }
+    }
+    kept
 }
 
 #[cfg(test)]
@@ -162,8 +169,9 @@ mod tests {
 
     #[test]
     fn a_single_system_belongs_to_the_same_run() {
-        let all = "partitura a --seed 1 --set nodes=3";
+        let all = ["partitura", "a", "--seed", "1", "--set", "nodes=3"];
         assert_eq!(plain("partitura a --seed 1 --system raft --set nodes=3"), all);
-        assert_eq!(plain("partitura ./a --seed 1 --system raft"), "partitura a --seed 1");
+        assert_eq!(plain("partitura ./a --seed 1 --system raft"), all[..4]);
+        assert_ne!(plain("p --set 'title=a --system b'"), plain("p --set 'title=a --system c'"));
     }
 }

@@ -26,8 +26,9 @@ pub(super) fn cut_trace(report: &Report, bytes_max: usize) -> String {
         missing -= 1;
     }
     if missing > 0 {
-        let is_complete =
-            [" --system ", " replay "].iter().any(|word| report.command.contains(word));
+        let words = shlex::split(&report.command).unwrap_or_default();
+        let is_replay = words.get(1).is_some_and(|word| word == "replay");
+        let is_complete = is_replay || words.iter().any(|word| word == "--system");
         let system =
             if is_complete { String::new() } else { format!(" --system {}", report.system) };
         let all = format!("{}{system} --no-files --export trace=FILE", report.command);

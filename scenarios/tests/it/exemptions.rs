@@ -111,6 +111,7 @@ fn the_violation_of_a_mutant_is_no_known_limit() {
 fn the_symptom_of_a_known_limit_fails_without_its_cause() {
     let folder = Folder::new("exemptions-symptoms");
     let replaced = "failed-master-replaced";
+    let catch_up = "followers-catch-up";
     for (file, variant, mutant, invariant) in [
         ("sentinel-misses-a-failover", "@informed", "ignore-relayed-config", replaced),
         ("sentinel-counted-twice", "@one-at-a-time", "keep-old-address", replaced),
@@ -119,6 +120,8 @@ fn the_symptom_of_a_known_limit_fails_without_its_cause() {
         ("sentinel-slow-votes-split", "@next-election", "never-retry", replaced),
         ("cluster-ping-is-lost", "@all-answered", "silent-new-link", "members-rejoin"),
         ("cluster-replaced-after-its-win", "", "update-without-slots", "views-converge"),
+        ("raft-first-commit-takes-longer", "@slow-minority", "first-commit-needs-all", catch_up),
+        ("redis-count-is-old-after-a-script", "", "ignore-lag", "bounded-replica-lag"),
     ] {
         let run = read(&format!("tests/testdata/regressions/{file}.json"));
         folder.file("s.json", &run.to_string());
@@ -221,4 +224,12 @@ fn the_value_of_a_chart_is_checked_although_its_fact_does_not_occur() {
     let words = r#"txn2-backup-coordinator-decides --set charts=[{"name":"n","title":"N","#;
     let words = format!(r#"{words}"axis":"n","fact":"abort-decided","value":"txm"}}]"#);
     assert_result(&folder, &words, 2, "`txn`");
+}
+
+#[test]
+fn the_own_time_limit_of_a_quorum_client_can_suspend_liveness() {
+    let folder = Folder::new("exemptions-own-limit");
+    let run = read("tests/testdata/regressions/quorum-client-gives-up-early.json");
+    folder.file("s.json", &run.to_string());
+    assert_result(&folder, "s.json", 0, "suspended requests-answered");
 }

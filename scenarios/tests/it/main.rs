@@ -69,6 +69,7 @@ mod outages;
 mod own_figures;
 mod pages;
 mod pictures;
+mod printed_commands;
 mod proofs;
 mod questions;
 mod random_settings;

@@ -2,7 +2,9 @@
 
 use std::fmt::Debug;
 
-use sim_engine::{EventId, Invariant, InvariantInfo, Look, Meaning, Node, Reads, Violation};
+use sim_engine::{
+    Delivery, EventId, Invariant, InvariantInfo, Look, Meaning, Node, Reads, Violation,
+};
 
 use super::copyable::copyable;
 
@@ -11,10 +13,21 @@ pub trait FactInvariant<N: Node>: Debug + Default + 'static {
     /// The description.
     const INFO: InvariantInfo;
 
+    /// Whether the engine calls [`note_delivery`](Self::note_delivery).
+    const READS_DELIVERIES: bool = false;
+
     /// Declares the topics of the facts that matter, so that the engine skips other steps.
     fn reads(_config: &N::Config) -> Reads {
         Reads::FACTS
     }
+
+    /// See [`Invariant::reads_role`].
+    fn reads_facts_of(_role: &N::Role) -> bool {
+        true
+    }
+
+    /// Records a message that a later fact may depend on. See [`Invariant::delivered`].
+    fn note_delivery(&mut self, _delivery: &Delivery<'_, N>) {}
 
     /// Checks a fact that the node `look.node` emitted.
     fn check(&mut self, fact: &N::Fact, event: EventId, look: &Look<'_, N>) -> Checked;
@@ -51,6 +64,18 @@ impl<N: Node, I: FactInvariant<N>> Invariant<N> for EachFact<I> {
 
     fn reads(&self, config: &N::Config) -> Reads {
         I::reads(config)
+    }
+
+    fn reads_role(&self, role: &N::Role) -> bool {
+        I::reads_facts_of(role)
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        I::READS_DELIVERIES
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, N>) {
+        self.condition.note_delivery(delivery);
     }
 
     fn look(&mut self, look: &Look<'_, N>) -> Result<(), Violation> {

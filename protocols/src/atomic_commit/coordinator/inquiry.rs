@@ -9,7 +9,9 @@ use super::{ActiveTxn, Coordinator, Phase};
 use crate::atomic_commit::config::{Phases, Variant};
 use crate::atomic_commit::facts::{Fact, Reason};
 use crate::atomic_commit::message::{Message, State};
-use crate::atomic_commit::mutants::{COMMIT_WITHOUT_QUORUM, ENDLESS_PRE_COMMIT, IDLE_BACKUP};
+use crate::atomic_commit::mutants::{
+    COMMIT_WITHOUT_QUORUM, ENDLESS_PRE_COMMIT, IDLE_BACKUP, IGNORES_REFUSAL,
+};
 use crate::atomic_commit::resolution::{Resolution, pre_decided_state, quorums};
 use crate::atomic_commit::roles::Alarm;
 use crate::atomic_commit::state::{Decision, Plan, Txn};
@@ -121,6 +123,9 @@ impl Coordinator {
         (txn, to, done): (Txn, Decision, bool),
         out: &mut Out,
     ) {
+        if !done && cx.mutant(IGNORES_REFUSAL) {
+            return;
+        }
         let Some(active) = self.active.get_mut(txn) else { return };
         match active.phase {
             Phase::PreCommitting if !done => {

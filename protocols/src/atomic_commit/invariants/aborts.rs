@@ -5,6 +5,7 @@ use std::sync::Arc;
 use sim_engine::{Delivery, EventId, Instant, Invariant, Look, Moment, Reads, Violation};
 
 use super::deadlocks::Deadlocks;
+use super::pre_commits::PreCommits;
 use super::refusals::Refusals;
 use super::{Output, Table, outputs, phase, slot};
 use crate::atomic_commit::CommitNode;
@@ -22,6 +23,7 @@ pub struct AbortValidity {
     no: Table<bool>,
     deadlocks: Deadlocks,
     refusals: Refusals,
+    pre_commits: PreCommits,
     exercised: u64,
 }
 
@@ -41,6 +43,11 @@ impl AbortValidity {
         fact: &Fact,
         event: EventId,
     ) -> Result<(), Violation> {
+        if look.config().locks_at_pre_commit() {
+            let result = self.pre_commits.check_fact(look, fact, event);
+            self.exercised += u64::from(result.is_err());
+            result?;
+        }
         match fact {
             Fact::Began { plan } => {
                 let ballot = slot(&mut self.ballots, plan.txn);
@@ -141,6 +148,9 @@ impl Invariant<CommitNode> for AbortValidity {
             {
                 slot(&mut self.ballots, *txn).voted_at = delivery.at;
             }
+            Message::PreAck { txn, done: false, .. } => {
+                self.pre_commits.note_refusal(delivery, *txn);
+            }
             _ => {}
         }
     }
@@ -148,6 +158,7 @@ impl Invariant<CommitNode> for AbortValidity {
     fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
         if look.moment == Moment::Boot {
             self.deadlocks.note_start(look.node);
+            self.pre_commits.note_start(look.node);
         }
         for (event, output) in outputs(look) {
             match output {

@@ -8,6 +8,7 @@ mod decisions;
 mod doubts;
 mod history;
 mod limits;
+mod pre_commits;
 mod progress;
 mod quorum;
 mod refusals;
@@ -62,7 +63,7 @@ const ABORT_VALIDITY: InvariantInfo = safety(
     "abort-validity",
     "all yes and no failure means commit",
     "a coordinator aborts only after a no, a missing reply or a deadlock, and a no has a cause \
-     (AC4)",
+     (AC4); a refused pre-commit aborts at once, and a duplicate reopens no vote",
 );
 const TERMINATION: InvariantInfo = liveness(
     "termination",

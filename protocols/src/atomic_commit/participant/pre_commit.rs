@@ -7,10 +7,10 @@ use sim_engine::NodeId;
 use super::{Participant, PendingTxn};
 use crate::atomic_commit::facts::Fact;
 use crate::atomic_commit::message::{Message, State, Vote};
-use crate::atomic_commit::mutants::{OWN_STATE_BEFORE, REFUSES_LATE};
+use crate::atomic_commit::mutants::{OWN_STATE_BEFORE, REFUSES_LATE, REOPENS_VOTE};
 use crate::atomic_commit::resolution::pre_decided_state;
 use crate::atomic_commit::roles::Alarm;
-use crate::atomic_commit::state::{Decision, Plan, PreDecision, Record, Txn};
+use crate::atomic_commit::state::{Branch, Decision, Plan, PreDecision, Record, Txn};
 use crate::atomic_commit::{Cx, Out};
 
 impl Participant {
@@ -22,10 +22,24 @@ impl Participant {
             // A read-only participant has no second phase.
             return self.on_prepare(cx, plan, out);
         }
+        if cx.mutant(REOPENS_VOTE) && self.log.doubts.contains(txn) {
+            return self.vote_without_record(cx, plan, branch, out);
+        }
         if self.log.outcomes.of(txn).is_some() || self.log.doubts.contains(txn) {
             // A copy: repeat the reply.
             return self.on_prepare(cx, plan, out);
         }
+        self.vote_without_record(cx, plan, branch, out);
+    }
+
+    fn vote_without_record(
+        &mut self,
+        cx: &Cx<'_>,
+        plan: &Arc<Plan>,
+        branch: &Branch,
+        out: &mut Out,
+    ) {
+        let txn = plan.txn;
         if self.pending.contains(txn) {
             return;
         }

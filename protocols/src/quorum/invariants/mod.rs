@@ -2,7 +2,9 @@
 
 mod causes;
 mod convergence;
+mod endings;
 mod partial;
+mod repairs;
 mod transcript;
 
 use std::collections::BTreeMap;
@@ -15,24 +17,27 @@ use sim_engine::{
 use super::QuorumNode;
 use super::config::QuorumConfig;
 use super::facts::Fact;
-use super::roles::replicas;
+use super::roles::{QuorumRole, replicas};
 use super::state::{Registers, Version};
 use crate::kit::time_bounds::{Delays, Replies};
 use crate::kit::{
-    Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, OPERATIONS_SUCCEED,
+    Checked, ClientTimes, FactInvariant, LINEARIZABILITY, LinearizableHistory, OPERATIONS_SUCCEED,
     OperationsSucceed, REGULARITY, REQUESTS_ANSWERED, RecoveringService, RegularHistory,
     RequestsAnswered, copyable, copyable_fact, copyable_recovery, impairment, to_u64,
 };
 use crate::quorum::server::Replica;
 use causes::{Binding, WithCauses};
 pub use convergence::Convergence;
+use endings::ValidEndings;
 use partial::WithPartialWrites;
+use repairs::WithRepairs;
 
 /// The description of [`Convergence`].
-pub(super) const CONVERGENCE: InvariantInfo = InvariantInfo {
+const CONVERGENCE: InvariantInfo = InvariantInfo {
     name: "convergence",
     kind: InvariantKind::Liveness,
-    statement: "with read repair, all replicas get the latest version of a register that is read",
+    statement: "with read repair, all replicas get the latest version of a register that is read; \
+                without it, no repair is sent",
     short: "replicas converge after recovery",
 };
 
@@ -45,6 +50,7 @@ pub(super) const INFO: &[InvariantInfo] = &[
     REQUESTS_ANSWERED,
     OPERATIONS_SUCCEED,
     CONVERGENCE,
+    ValidEndings::INFO,
 ];
 
 /// Creates all invariants for a run.
@@ -57,7 +63,8 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<QuorumNode>>> {
         copyable(WithCauses::new(linearizable, Binding::WritesAndReads)),
         copyable(WithPartialWrites::<RequestsAnswered<_>>::default()),
         copyable(WithPartialWrites::<OperationsSucceed<_>>::default()),
-        copyable_recovery::<_, Convergence>(),
+        Box::new(WithRepairs::new(copyable_recovery::<_, Convergence>())),
+        copyable(ValidEndings::default()),
     ]
 }
 
@@ -139,9 +146,24 @@ impl RecoveringService for Replica {
                 "only {recovered} of {replicas} replicas recovered, and quorums need {needed}"
             ));
         }
-        let replies = replies(recovery.config(), Delays::usual(recovery));
-        impairment(recovery, &core).or_else(|| replies.suspension(recovery))
+        impairment(recovery, &core).or_else(|| unsuitable_client_times(recovery))
     }
+}
+
+fn unsuitable_client_times(recovery: &Recovery<'_, QuorumNode>) -> Option<String> {
+    recovery.node_list().iter().find_map(|(_, node_spec)| {
+        let times = times_of_client(recovery.config(), &node_spec.role)?;
+        Replies::of_two_round_trips(times, Delays::usual(recovery)).suspension(recovery)
+    })
+}
+
+/// The times that the settings give a client; `None` for a replica.
+fn times_of_client(config: &QuorumConfig, role: &QuorumRole) -> Option<ClientTimes> {
+    let QuorumRole::Client(own) = role else { return None };
+    let mut times = config.client_times();
+    times.client_retry = own.retry.unwrap_or(times.client_retry);
+    times.client_give_up = own.give_up.unwrap_or(times.client_give_up);
+    Some(times)
 }
 
 fn recovered(recovery: &Recovery<'_, QuorumNode>) -> Vec<NodeId> {

@@ -2,7 +2,7 @@
 
 use sim_engine::{Instant, Invariant, Look, NodeId, Phase, Reads, Violation};
 
-use super::conditions::{Recovery, common_prefix, no_election, unstable_leader};
+use super::conditions::{Recovery, common_prefix, latest_members, no_election, unstable_leader};
 use super::entry_mut;
 use super::timing::Timing;
 use crate::kit::{RecoveringService, RecoveryWatch, too_slow};
@@ -185,12 +185,17 @@ impl FollowersCatchUp {
     }
 
     /// A new leader may not know the commit index. It learns it only when a majority has its whole
-    /// log (section 5.4.2).
+    /// log (section 5.4.2). Slow members delay this only if the others are no majority.
     fn slow_first_commit(&self, recovery: &Recovery<'_>) -> Option<String> {
         if self.has_committed {
             return None;
         }
-        self.members.iter().find_map(|it| Self::slow_transfer(it, it.uncommitted_backlog, recovery))
+        let delay = |it: &Member| Self::slow_transfer(it, it.uncommitted_backlog, recovery);
+        let is_prompt = |id| self.members.iter().any(|it| it.id == id && delay(it).is_none());
+        if latest_members(recovery)?.is_quorum(is_prompt) {
+            return None;
+        }
+        self.members.iter().find_map(delay)
     }
 
     fn has_rejoined(&self, id: NodeId, recovery: &Recovery<'_>) -> bool {

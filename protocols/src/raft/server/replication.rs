@@ -11,8 +11,8 @@ use crate::raft::message::{
     AppendReply, AppendRequest, AppendResult, Heartbeat, HeartbeatReply, Message,
 };
 use crate::raft::mutants::{
-    ACTIVE_FOREVER, COMMIT_OLD_TERM, HEARTBEAT_FULL_COMMIT, MATCH_FROM_SENT, NO_BACKTRACK,
-    NO_STEP_DOWN, SELF_COUNT_EARLY,
+    ACTIVE_FOREVER, COMMIT_OLD_TERM, FIRST_COMMIT_NEEDS_ALL, HEARTBEAT_FULL_COMMIT,
+    MATCH_FROM_SENT, NO_BACKTRACK, NO_STEP_DOWN, SELF_COUNT_EARLY,
 };
 use crate::raft::roles::Alarm;
 use crate::raft::state::{Delta, Entry, Payload};
@@ -181,6 +181,12 @@ impl Server {
         }
         let copies = counted.count_voters(|id| leadership.matched(self.id, id) >= index);
         let term = self.durable.term;
+        if cx.mutant(FIRST_COMMIT_NEEDS_ALL) {
+            let is_first = self.durable.log.term_at(self.commit) != Some(term);
+            if is_first && copies != counted.count_voters(|_| true) {
+                return;
+            }
+        }
         let value = entry.payload().clone();
         out.emit_now(Fact::Committed { index, term, value, copies });
         self.raise_commit(cx, index, out);

@@ -10,9 +10,11 @@ use sim_engine::{
 
 use super::answers::Answers;
 use super::catch_up::has_proved_disk_error;
+use super::failover::Failovers;
 use super::{CRON, emitter, own_config, server, slot, snapshot_time, stepped};
 use crate::redis::admin::{Admin, AdminLine, Order, Paused};
 use crate::redis::config::RedisConfig;
+use crate::redis::facts::SYNC;
 use crate::redis::roles::{RedisRole, servers};
 use crate::redis::server::{Hold, RETRY_DELAY, Server};
 use crate::redis::state::Refusal;
@@ -22,7 +24,8 @@ pub(in crate::redis) const COMMANDS_TAKE_EFFECT: InvariantInfo = InvariantInfo {
     name: "commands-take-effect",
     kind: InvariantKind::Liveness,
     statement: "commands such as REPLICAOF, CONFIG SET and SHUTDOWN take effect; after a recovery, \
-                a server stops writes only for as long as a command or a disk error requires",
+                a server stops writes only for as long as a command or a disk error requires; a \
+                refused FAILOVER and a full output buffer have a cause",
     short: "commands take effect, and pauses end",
 };
 
@@ -57,6 +60,7 @@ struct Orders {
     /// Those whose effect is checked, with the beginning of their replies.
     changes: Vec<(String, Admin)>,
     answers: Answers,
+    failovers: Failovers,
     /// The writes that its snapshot lacked at the begin of the recovery.
     unsaved: u64,
 }
@@ -67,7 +71,7 @@ impl Invariant<RedisNode> for CommandsTakeEffect {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::facts(Topics::OTHER).and(Reads::INCARNATIONS)
+        Reads::facts(Topics::OTHER.and(SYNC)).and(Reads::INCARNATIONS)
     }
 
     fn reads_role(&self, role: &RedisRole) -> bool {
@@ -88,6 +92,7 @@ impl Invariant<RedisNode> for CommandsTakeEffect {
         for (_, fact) in look.facts() {
             orders.answers.note_fact(fact);
         }
+        orders.failovers.look(look, orders.started_at)?;
         let name = look.node_list().name(look.node);
         for (event, fact) in look.facts() {
             match fact {
@@ -102,6 +107,13 @@ impl Invariant<RedisNode> for CommandsTakeEffect {
                         let why = format!("{name} refuses writes, but no setting requires that");
                         return Err(Violation::new(why, [event]));
                     }
+                }
+                Fact::BufferLimit { bytes, .. }
+                    if emitter(look, event).is_some()
+                        && !reaches_limit(&own_config(look), *bytes) =>
+                {
+                    let why = format!("{name} drops a replica whose buffer is within the limits");
+                    return Err(Violation::new(why, [event]));
                 }
                 Fact::Reply { text } => {
                     let order = orders.changes.iter().find(|(start, _)| text.starts_with(start));
@@ -159,6 +171,14 @@ impl Invariant<RedisNode> for CommandsTakeEffect {
     }
 }
 
+/// Returns `true` if an output buffer of this size can be a reason to drop its replica.
+fn reaches_limit(config: &RedisConfig, bytes: u64) -> bool {
+    let hard = config.replica_output_buffer_limit;
+    let soft = config.replica_output_buffer_soft_limit;
+    let is_full = hard > 0 && bytes >= hard.max(config.repl_backlog_size);
+    is_full || (1..=bytes).contains(&soft)
+}
+
 /// Returns `true` if the server is in the state that a command asks for.
 fn is_in_effect(look: &Look<'_, RedisNode>, server: &Server, command: &Admin) -> bool {
     let followed = server.master().map(|link| look.node_list().name(link.node()));
@@ -210,6 +230,7 @@ impl Orders {
     fn note(&mut self, at: Instant, command: &Admin) {
         self.last_at = at;
         self.answers.note_command(command);
+        self.failovers.note_command(command);
         if command.exit().is_some() {
             self.shutdown_at.get_or_insert(at);
             self.has_shutdown = true;

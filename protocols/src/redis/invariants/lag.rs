@@ -4,11 +4,13 @@ use sim_engine::{Delivery, Duration, Effect, Instant, Invariant, Look, NodeId, R
 
 use super::{own_config, slot, stepped};
 use crate::redis::RedisNode;
+use crate::redis::admin::Admin;
 use crate::redis::config::RedisConfig;
 use crate::redis::message::Message;
 use crate::redis::roles::{Port, RedisRole};
 use crate::redis::server::Replica;
-use crate::redis::state::Reply;
+use crate::redis::state::cluster::CommandLine;
+use crate::redis::state::{Command, Reply};
 use crate::vec_map::VecMap;
 
 /// The time between two counts of the replicas, and the rounding of lags to whole seconds.
@@ -25,13 +27,25 @@ pub struct BoundedLag {
 /// The recent steps of a server.
 #[derive(Clone, Debug, Default)]
 struct Activity {
-    /// Since when the process has run without a pause. After one, its count of replicas is old.
+    /// Since when the process has run without a pause or a script. After either, its count of
+    /// replicas is old.
     since: Instant,
     last: Instant,
     data: u64,
+    /// Whether the administrator has started a script that only `SCRIPT KILL` ends.
+    had_script: bool,
     /// When the lag of each replica began, by the wall clock of the server: at its last
     /// acknowledgement, empty line or `PSYNC`, or when it was sent a snapshot.
     contacts: VecMap<NodeId, Instant>,
+}
+
+impl Activity {
+    /// During a script the server replies `BUSY`, but does not count its replicas.
+    fn note_command(&mut self, at: Instant, command: &Command) {
+        if self.had_script && *command == Command::ScriptKill {
+            self.since = at;
+        }
+    }
 }
 
 impl Invariant<RedisNode> for BoundedLag {
@@ -48,9 +62,26 @@ impl Invariant<RedisNode> for BoundedLag {
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
-        if matches!(delivery.message, Message::Ack(_) | Message::Newline | Message::Psync { .. }) {
-            let now = delivery.machine(delivery.to).time_of_day;
-            slot(&mut self.activity, delivery.to).contacts.insert(delivery.from, now);
+        match delivery.message {
+            Message::Ack(_) | Message::Newline | Message::Psync { .. } => {
+                let now = delivery.machine(delivery.to).time_of_day;
+                slot(&mut self.activity, delivery.to).contacts.insert(delivery.from, now);
+            }
+            Message::Command { command, .. } => {
+                slot(&mut self.activity, delivery.to).note_command(delivery.at, command);
+            }
+            _ => {}
+        }
+    }
+
+    fn commanded(&mut self, at: Instant, node: NodeId, admin: &Admin) {
+        let activity = slot(&mut self.activity, node);
+        match admin {
+            Admin::EndlessScript {} => activity.had_script = true,
+            Admin::Run(command)
+            | Admin::Cli(CommandLine { command, .. })
+            | Admin::RunLine(CommandLine { command, .. }) => activity.note_command(at, command),
+            _ => {}
         }
     }
 
@@ -61,8 +92,7 @@ impl Invariant<RedisNode> for BoundedLag {
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         let Some(server) = stepped(look) else { return Ok(()) };
         let activity = slot(&mut self.activity, look.node);
-        // During a script the server replies `BUSY`, but does not count its replicas.
-        if look.at.since(activity.last) > Duration::millis(1100) || server.skips_periodic_work() {
+        if look.at.since(activity.last) > Duration::millis(1100) {
             activity.since = look.at;
         }
         activity.last = look.at;

@@ -8,6 +8,7 @@ mod answers;
 mod catch_up;
 mod commands;
 mod data;
+mod failover;
 mod histories;
 mod holder;
 mod lag;

@@ -1,24 +1,24 @@
 //! What a server replies to the commands of clients.
 
 use sim_engine::{
-    Delivery, Duration, EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look, Reads,
-    Violation,
+    Delivery, Duration, EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look, Moment,
+    Reads, Topics, Violation,
 };
 
 use super::{has_waited, server, slot, stepped};
-use crate::redis::RedisNode;
 use crate::redis::admin::Paused;
 use crate::redis::config::RedisConfig;
 use crate::redis::message::Message;
 use crate::redis::roles::RedisRole;
 use crate::redis::server::{Hold, Server};
-use crate::redis::state::{Command, Item, Refusal, Reply};
+use crate::redis::state::{Command, Entry, Item, Refusal, Reply};
+use crate::redis::{Fact, ProcessFact, RedisNode};
 
 pub(super) const REPLIES_FIT_COMMANDS: InvariantInfo = InvariantInfo {
     name: "replies-fit-commands",
     kind: InvariantKind::Safety,
     statement: "a reply follows from the command and the data of the server; WAIT returns no later \
-                than its timeout",
+                than its timeout, and at once if it needs no replica",
     short: "replies fit commands and data",
 };
 
@@ -30,6 +30,10 @@ const SLACK: Duration = Duration::millis(100);
 pub(super) struct RepliesFitCommands {
     /// The last command of each client, by server and client.
     requests: Vec<Vec<Option<Request>>>,
+    /// When the snapshot of each server has failed, unless another one can have succeeded since.
+    failed_saves: Vec<Option<Instant>>,
+    /// The last delivery of a `WAIT` that needs no replica.
+    satisfied_wait: Option<EventId>,
     exercised: u64,
 }
 
@@ -118,13 +122,44 @@ impl Request {
     }
 }
 
+impl RepliesFitCommands {
+    fn note_saves(&mut self, look: &Look<'_, RedisNode>) {
+        let failed_at = slot(&mut self.failed_saves, look.node);
+        for (event, fact) in look.facts() {
+            match fact {
+                Fact::Process(ProcessFact::RdbSaveFailed) if !has_waited(look, event) => {
+                    *failed_at = Some(look.at);
+                }
+                // The reply can be that to `SAVE`.
+                Fact::RdbSave { .. } | Fact::Reply { .. } => *failed_at = None,
+                _ => {}
+            }
+        }
+        if look.moment != Moment::Step || !look.synced.is_empty() {
+            *failed_at = None;
+        }
+    }
+
+    /// Returns `true` if `stop-writes-on-bgsave-error` applies to the receiver.
+    fn must_stop_writes(&self, delivery: &Delivery<'_, RedisNode>) -> bool {
+        let Some(&Some(failed_at)) = self.failed_saves.get(delivery.to.index()) else {
+            return false;
+        };
+        let role = &delivery.node_list().node_spec(delivery.to).role;
+        let config = delivery.config().of_node(role, delivery.memory(delivery.to));
+        // A later error can have discarded the fact about the next snapshot.
+        let later = failed_at + Duration::nanos(1);
+        config.stops_writes() && !delivery.machine(delivery.to).had_disk_error(later)
+    }
+}
+
 impl Invariant<RedisNode> for RepliesFitCommands {
     fn name(&self) -> &'static str {
         REPLIES_FIT_COMMANDS.name
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::MESSAGES
+        Reads::MESSAGES.and(Reads::facts(Topics::OTHER)).and(Reads::DISKS)
     }
 
     fn reads_role(&self, role: &RedisRole) -> bool {
@@ -137,15 +172,32 @@ impl Invariant<RedisNode> for RepliesFitCommands {
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         let Message::Command { number, command } = delivery.message else { return };
+        if matches!(command, Command::Wait(0, _)) {
+            self.satisfied_wait = Some(delivery.event);
+        }
         let own = server(delivery.memory(delivery.to));
+        let owed = if self.must_stop_writes(delivery) && command.is_write() {
+            Some(Due::Refusal)
+        } else {
+            own.and_then(|own| due(delivery, own, command))
+        };
         let request =
             |due| Request { number: *number, delivered: delivery.event, at: delivery.at, due };
-        *slot(slot(&mut self.requests, delivery.to), delivery.from) =
-            own.and_then(|own| due(delivery, own, command)).map(request);
+        *slot(slot(&mut self.requests, delivery.to), delivery.from) = owed.map(request);
     }
 
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
+        self.note_saves(look);
         for (event, client, message) in look.sent() {
+            // Only a `WAIT` that blocks requests acknowledgements.
+            if self.satisfied_wait == Some(look.event)
+                && matches!(message, Message::Stream(Entry::GetAck))
+                && !has_waited(look, event)
+            {
+                let name = look.node_list().name(look.node);
+                let why = format!("{name} blocks a WAIT that needs no replica");
+                return Err(Violation::new(why, [look.event, event]));
+            }
             let Message::Reply { number, reply } = message else { continue };
             let last = slot(slot(&mut self.requests, look.node), client);
             let Some(request) = last.take_if(|last| last.number == *number) else { continue };

@@ -65,7 +65,7 @@ use std::sync::Arc;
 use sim_engine::{Event, Instant, LinkId, NodeId};
 
 use self::link::number;
-use self::mutants::{ANY_ANSWER_AGREES, IGNORE_RELAYED_CONFIG, NAME_FIRST_MASTER};
+use self::mutants::{ANY_ANSWER_AGREES, IGNORE_RELAYED_CONFIG, NAME_FIRST_MASTER, NO_SCRIPT_KILL};
 use super::config::RedisConfig;
 use super::events::SentinelEvent;
 use super::facts::Fact;
@@ -239,6 +239,9 @@ impl Sentinel {
         let now = cx.local_now();
         let Some(instance) = self.instance_mut(from) else { return };
         if number == number::PING {
+            if matches!(reply, Reply::Error(Refusal::Busy)) && cx.mutant(NO_SCRIPT_KILL) {
+                instance.is_kill_sent = instance.is_down();
+            }
             instance.on_ping_reply(now, cx.config().sentinel.down_after, reply, out);
         }
         instance.link.on_reply(now, number, reply);

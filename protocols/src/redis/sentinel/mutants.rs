@@ -82,6 +82,8 @@ pub(super) const IGNORE_SENTINELS: Mutant = Mutant("ignore-sentinels");
 pub(super) const IGNORE_RELAYED_CONFIG: Mutant = Mutant("ignore-relayed-config");
 /// A Sentinel keeps the entry for the old address of another one with the same ID.
 pub(super) const KEEP_OLD_ADDRESS: Mutant = Mutant("keep-old-address");
+/// A Sentinel sends no `SCRIPT KILL` to a server that is down and replies `BUSY`.
+pub(super) const NO_SCRIPT_KILL: Mutant = Mutant("no-script-kill");
 
 /// All mutants, with the invariants that can detect them.
 pub const ALL: &[MutantInfo] = &[
@@ -256,6 +258,11 @@ pub const ALL: &[MutantInfo] = &[
         KEEP_OLD_ADDRESS,
         "a Sentinel counts another one twice after a change of its address alone",
         &["monitoring-resumes", "failed-master-replaced"],
+    ),
+    bug(
+        NO_SCRIPT_KILL,
+        "a Sentinel sends no SCRIPT KILL to a server that is down and replies BUSY",
+        &["silence-is-noticed"],
     ),
 ];
 

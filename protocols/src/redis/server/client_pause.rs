@@ -5,7 +5,7 @@ use sim_engine::{Duration, Instant, LinkId};
 use super::Server;
 use crate::redis::admin::{Admin, Paused};
 use crate::redis::message::Message;
-use crate::redis::mutants::ENDLESS_PAUSE;
+use crate::redis::mutants::{ENDLESS_PAUSE, SHORT_PAUSE};
 use crate::redis::process::ProcessFact;
 use crate::redis::roles::{Port, Timer};
 use crate::redis::{Cx, Out};
@@ -38,6 +38,8 @@ impl Server {
         out: &mut Out,
     ) {
         let now = cx.monotonic();
+        let length =
+            if cx.mutant(SHORT_PAUSE) { Duration::nanos(length.as_nanos() / 2) } else { length };
         let new = || ClientPause { paused, end: now, postponed: Vec::new(), greeted: Vec::new() };
         let pause = self.client_pause.get_or_insert_with(new);
         pause.paused = pause.paused.max(paused);

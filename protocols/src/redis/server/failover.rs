@@ -4,6 +4,7 @@ use sim_engine::{Duration, Instant, NodeId};
 
 use super::Server;
 use crate::redis::facts::Fact;
+use crate::redis::mutants::{FAILOVER_NEEDS_TARGET, FORCE_WITHOUT_TARGET, IGNORE_FAILOVER_TARGET};
 use crate::redis::roles::Timer;
 use crate::redis::state::Refusal;
 use crate::redis::{Cx, Out};
@@ -40,6 +41,8 @@ impl Server {
         out: &mut Out,
     ) -> Result<(), Refusal> {
         let replica = |node: NodeId| self.replicas.iter().find(|replica| replica.node == node);
+        let is_forced =
+            if cx.mutant(FORCE_WITHOUT_TARGET) { is_forced && target.is_some() } else { is_forced };
         let why = if timeout == Some(Duration::ZERO) {
             "ERR FAILOVER timeout must be greater than 0"
         } else if self.failover.is_some() {
@@ -54,6 +57,8 @@ impl Server {
             "ERR FAILOVER target HOST and PORT is not a replica."
         } else if target.and_then(replica).is_some_and(|replica| !replica.is_online()) {
             "ERR FAILOVER target replica is not online."
+        } else if cx.mutant(FAILOVER_NEEDS_TARGET) && target.is_none() {
+            "ERR FAILOVER target HOST and PORT is not a replica."
         } else {
             let deadline = timeout.map(|timeout| cx.local_now() + timeout);
             self.failover = Some(Failover { target, deadline, is_forced, is_handing_over: false });
@@ -79,10 +84,11 @@ impl Server {
             return;
         }
         let target = failover.target;
+        let wanted = if cx.mutant(IGNORE_FAILOVER_TARGET) { None } else { target };
         let synced = self.replicas.iter().find(|replica| {
             replica.is_streaming()
                 && replica.acked == self.position.offset
-                && target.is_none_or(|target| replica.node == target)
+                && wanted.is_none_or(|wanted| replica.node == wanted)
         });
         let is_late = failover.deadline.is_some_and(|deadline| cx.local_now() >= deadline);
         let next = match synced {

@@ -5,6 +5,7 @@ use sim_engine::{Instant, LinkId, NodeId};
 use super::Server;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
+use crate::redis::mutants::ZERO_IS_A_LIMIT;
 use crate::redis::obstacles::Obstacle;
 use crate::redis::roles::Port;
 use crate::redis::state::{Backlog, ReplicaState};
@@ -210,7 +211,9 @@ impl Server {
         let mut over = Vec::new();
         for replica in &mut self.replicas {
             let bytes = replica.buffered(backlog, self.position.offset, now);
-            let is_crowded = reaches(bytes, config.replica_output_buffer_soft_limit);
+            let soft = config.replica_output_buffer_soft_limit;
+            let is_crowded =
+                if cx.mutant(ZERO_IS_A_LIMIT) { bytes >= soft } else { reaches(bytes, soft) };
             replica.crowded_since = is_crowded.then(|| replica.crowded_since.unwrap_or(now));
             let is_late = |since| now.since(since) > config.replica_output_buffer_soft_time;
             // The buffer shares its memory with the backlog.

@@ -6,6 +6,7 @@ use super::blocking::Task;
 use super::{MasterLink, Server};
 use crate::redis::config::{RedisConfig, transfer_time};
 use crate::redis::facts::Fact;
+use crate::redis::mutants::IGNORE_SNAPSHOT_ERROR;
 use crate::redis::process::ProcessFact;
 use crate::redis::roles::Timer;
 use crate::redis::state::{Change, Rdb, Refusal};
@@ -132,6 +133,9 @@ impl Server {
 
     pub(super) fn note_failed_snapshot(&mut self, cx: &Cx<'_>, out: &mut Out) {
         out.emit(ProcessFact::RdbSaveFailed.into());
+        if cx.mutant(IGNORE_SNAPSHOT_ERROR) {
+            return;
+        }
         let is_new = !std::mem::replace(&mut self.snapshots.has_failed, true);
         if is_new && cx.config().stops_writes() {
             out.emit(ProcessFact::WritesStopped { file: "dump.rdb" }.into());

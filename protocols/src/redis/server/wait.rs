@@ -5,7 +5,7 @@ use sim_engine::{Duration, LinkId};
 use super::admission::answer;
 use super::{Caller, Replica, Server};
 use crate::redis::facts::Fact;
-use crate::redis::mutants::WAIT_COUNTS_ALL;
+use crate::redis::mutants::{WAIT_ALWAYS_BLOCKS, WAIT_COUNTS_ALL};
 use crate::redis::roles::{Port, Timer};
 use crate::redis::state::{Command, Entry, Refusal, Reply};
 use crate::redis::{Cx, Out};
@@ -33,7 +33,7 @@ impl Server {
         let offset = self.written.get(&caller.link.peer).copied().unwrap_or(0);
         let acknowledged = self.acknowledged(cx, offset);
         let waiting = Waiting { caller, offset, replicas, timeout };
-        if acknowledged >= replicas {
+        if acknowledged >= replicas && !cx.mutant(WAIT_ALWAYS_BLOCKS) {
             report_wait(cx, &waiting, acknowledged, out);
             return Some(Reply::Number(i64::from(acknowledged)));
         }

@@ -24,7 +24,9 @@ impl FactInvariant<ZabNode> for EpochOrder {
         "epoch-order",
         "epochs on disk only increase",
         "the epochs on disk never decrease, the accepted epoch is the highest, and a server that \
-         serves has no transaction after its current epoch",
+         serves has no transaction after its current epoch; a new epoch exceeds all that learners \
+         have reported, and needs a quorum without a later history; a server joins an existing \
+         leader only on that leader's notification",
     );
 
     fn reads(_: &ZabConfig) -> Reads {

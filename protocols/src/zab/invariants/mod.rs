@@ -6,6 +6,7 @@ mod answers;
 mod backoff;
 mod consistency;
 mod dirty;
+mod discovery;
 mod epochs;
 mod expiry;
 mod followers;
@@ -33,6 +34,7 @@ pub(super) use timing::recovery_time;
 use abandoned::SessionsEnd;
 use answers::ServersAnswer;
 use dirty::WithDirtySnapshots;
+use discovery::Discovery;
 use expiry::SessionLifetime;
 use liveness::ServersRejoin;
 use moves::MovingSessions;
@@ -83,7 +85,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<ZabNode>>> {
         each_fact::<_, Integrity>(),
         each_fact::<_, PrimaryOrder>(),
         each_fact::<_, PrimaryIntegrity>(),
-        each_fact::<_, EpochOrder>(),
+        each_fact::<_, Discovery>(),
         Box::<WithDirtySnapshots<HistoryPrefix>>::default(),
         Box::<MovingSessions>::default(),
         Box::<SessionLifetime>::default(),

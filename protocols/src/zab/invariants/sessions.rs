@@ -36,7 +36,8 @@ impl FactInvariant<ZabNode> for SessionOrder {
     const INFO: InvariantInfo = info(
         "session-order",
         "a session never sees older data",
-        "the replies to a session come from states that are never older than the ones before",
+        "the replies to a session come from states that are never older than the ones before; a \
+         server answers the calls of a connection in order, and a `sync` involves the leader",
     );
 
     fn reads(_: &ZabConfig) -> Reads {

@@ -11,7 +11,7 @@ use crate::kit::Answer;
 use crate::vec_map::VecMap;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
-use crate::zab::mutants::{ACCEPT_AHEAD_CLIENT, FOLLOWER_EXPIRES};
+use crate::zab::mutants::{ACCEPT_AHEAD_CLIENT, FOLLOWER_EXPIRES, LOCAL_SYNC, READS_OVERTAKE};
 use crate::zab::roles::Port;
 use crate::zab::state::{Call, Change, Outcome, Session, Txn, Zxid};
 
@@ -132,7 +132,11 @@ impl Server {
         }
         match message {
             Message::ClientRequest { seq, call } => {
-                connection.calls.push_back((seq, call));
+                if cx.mutant(READS_OVERTAKE) && !call.is_write() {
+                    connection.calls.push_front((seq, call));
+                } else {
+                    connection.calls.push_back((seq, call));
+                }
                 self.process_calls(cx, client, out);
             }
             Message::ClientSync => {
@@ -218,6 +222,10 @@ impl Server {
                 .is_none_or(|(_, last)| last.is_write() && call.is_write())
         {
             connection.calls.pop_front();
+            if cx.mutant(LOCAL_SYNC) && call == Call::Sync {
+                self.reply(client, seq, Outcome::DONE, out);
+                continue;
+            }
             // The leader is up to date with itself, even if it has been deposed.
             let asks_leader = call == Call::Sync && !matches!(self.role, Role::Leader(_));
             if call.is_write() || asks_leader {
@@ -231,7 +239,7 @@ impl Server {
             // No quorum is involved: a read is fast, but it can be stale.
             let outcome = self.tree.look_up(&call);
             if let Some(watch) = call.watch(&outcome) {
-                self.clients.watches.add(watch, client);
+                self.add_watch(cx, watch, client);
             }
             self.reply(client, seq, outcome, out);
         }

@@ -88,7 +88,7 @@ pub enum Phase {
 }
 
 impl Phase {
-    fn name(self) -> &'static str {
+    pub(in crate::zab) fn name(self) -> &'static str {
         match self {
             Self::Discovery => "discovery",
             Self::Synchronization => "synchronization",

@@ -8,7 +8,7 @@ use sim_engine::NodeId;
 use super::clients::send;
 use super::{Cx, Out, Server};
 use crate::zab::message::Message;
-use crate::zab::mutants::FORGOTTEN_CHANGE;
+use crate::zab::mutants::{FORGOTTEN_CHANGE, IGNORES_ADD_WATCH, WATCHES_PERSIST};
 use crate::zab::state::{Change, Path, Watch, WatchKind, Watched, Zxid};
 
 /// The clients of each watch.
@@ -71,6 +71,18 @@ impl Watches {
 }
 
 impl Server {
+    /// Sets the watch that a call requests.
+    pub(super) fn add_watch(&mut self, cx: &Cx<'_>, watch: Watch, client: NodeId) {
+        let (kind, path) = watch;
+        if cx.mutant(IGNORES_ADD_WATCH) && kind.stays() {
+            return;
+        }
+        if cx.mutant(WATCHES_PERSIST) {
+            self.clients.watches.add((WatchKind::Persistent, path), client);
+        }
+        self.clients.watches.add(watch, client);
+    }
+
     /// Sets the watches of a client that comes from another server. What changed in the meantime is
     /// reported at once.
     pub(super) fn set_watches(

@@ -16,7 +16,7 @@ pub use nodes::{NodeFile, nodes_of};
 pub(crate) use rules::check_delay;
 pub(crate) use topology::{check_links, topology};
 
-use reports::program::PROGRAM;
+use reports::program::{PROGRAM, quoted};
 use serde_json::Value;
 
 use crate::document::{BYTES_MAX, Document, Editor, Path, Problem, STDIN, suggest};
@@ -57,7 +57,9 @@ impl Registry {
             if is_failure_file(&text) {
                 let what = "this is a failure file, not a scenario";
                 let problem = Problem { origin: Some(base.to_owned()), ..Problem::new(what) };
-                return Err(problem.hint(format!("run it with `{PROGRAM} replay {base}`")));
+                return Err(
+                    problem.hint(format!("run it with `{PROGRAM} replay {}`", quoted(base)))
+                );
             }
             (base.to_owned(), text)
         } else {

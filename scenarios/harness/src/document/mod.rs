@@ -199,8 +199,11 @@ fn complaint(path: Path, sentence: &str) -> Complaint {
     let known = expected.split('`').skip(1).step_by(2).filter(|name| !name.starts_with('$'));
     let hint = suggest(typed, known);
     // The path of the parser includes an unknown field, but not an unknown variant.
-    let path = if sentence.starts_with("unknown variant") { path.key(typed) } else { path };
-    Complaint { path, what: what.replace("variant", "name"), hint, is_at_key: true }
+    if let Some(name) = what.strip_prefix("unknown variant") {
+        let what = format!("unknown name{name}");
+        return Complaint { path: path.key(typed), what, hint, is_at_key: true };
+    }
+    Complaint { path, what: what.to_owned(), hint, is_at_key: true }
 }
 
 /// Replaces the names of types by the accepted values.

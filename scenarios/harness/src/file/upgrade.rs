@@ -3,6 +3,7 @@
 
 use std::ops::Range;
 
+use reports::program::{PROGRAM, quoted};
 use serde_json::{Value, json};
 
 use super::formats::{
@@ -49,7 +50,7 @@ pub(crate) fn or_old_fields(origin: &str, text: &str, found: Problem) -> Problem
     let document = Document::parse(origin, text).ok().filter(|file| !has_format_1(&file.value));
     match document.map(|document| upgrade(&document)) {
         Some(Ok(Some(_))) => {
-            let what = format!("this file has format 1; run partitura upgrade {origin}");
+            let what = format!("this file has format 1; run {PROGRAM} upgrade {}", quoted(origin));
             problem(origin, what)
         }
         Some(Ok(None) | Err(_)) | None => found,

@@ -1,5 +1,8 @@
 //! The command that repeats a run.
 
+#[doc(inline)]
+pub use reports::program::quoted;
+
 use crate::check::Scenario;
 
 /// The command that runs a scenario with `changes`.
@@ -15,13 +18,4 @@ pub fn changes(system: Option<&str>, sets: &[String], mutant: Option<&str>) -> V
     let sets = sets.iter().map(|set| format!("--set {}", quoted(set)));
     let mutant = mutant.map(|mutant| format!("--mutant {}", quoted(mutant)));
     system.into_iter().chain(sets).chain(mutant).collect()
-}
-
-/// Quotes a word for a shell if necessary.
-pub fn quoted(word: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=@+:,%".contains(c);
-    if word.chars().all(is_plain) && !word.is_empty() {
-        return word.to_owned();
-    }
-    format!("'{}'", word.replace('\'', r"'\''"))
 }

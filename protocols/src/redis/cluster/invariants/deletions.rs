@@ -10,16 +10,19 @@ use crate::redis::admin::Admin;
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::facts::Fact;
 use crate::redis::state::Reply;
-use crate::redis::state::cluster::{ClusterCommand, Slots};
+use crate::redis::state::cluster::{ClusterCommand, NodesConf, Slots};
 
 #[derive(Debug, Default)]
 pub(super) struct Deletions(Vec<Deletion>);
 
-/// A `CLUSTER DELSLOTS`.
+/// A `CLUSTER DELSLOTS` that was not refused. It counts without a reply, too, because a crash can
+/// discard the reply and keep the effect.
 #[derive(Debug)]
 struct Deletion {
     node: NodeId,
     slots: Slots,
+    /// Its text, until the node has accepted it.
+    unanswered: Option<String>,
     /// The later `CLUSTER ADDSLOTS` at this node, with their texts. Each can be lost or refused.
     additions: Vec<(String, Slots)>,
 }
@@ -28,7 +31,12 @@ impl Deletions {
     pub(super) fn commanded(&mut self, node: NodeId, admin: &Admin) {
         match subcommand(admin) {
             Some(ClusterCommand::DelSlots(slots)) => {
-                self.0.push(Deletion { node, slots: slots.clone(), additions: Vec::new() });
+                self.0.push(Deletion {
+                    node,
+                    slots: slots.clone(),
+                    unanswered: Some(admin.to_string()),
+                    additions: Vec::new(),
+                });
             }
             Some(ClusterCommand::AddSlots(slots)) => {
                 for deletion in self.0.iter_mut().filter(|it| it.node == node) {
@@ -40,16 +48,45 @@ impl Deletions {
     }
 
     pub(super) fn look(&mut self, look: &Step<'_>) {
-        for deletion in self.0.iter_mut().filter(|it| it.node == look.node) {
-            for (_, fact) in look.facts() {
-                if let Fact::Cluster(ClusterFact::Reply { command, reply }) = fact
-                    && let Some((_, added)) = deletion.additions.iter().find(|it| it.0 == *command)
-                    && *reply == Reply::Ok.as_json()
-                {
+        if self.0.is_empty() {
+            return;
+        }
+        for (_, fact) in look.facts() {
+            if let Fact::Cluster(ClusterFact::Reply { command, reply }) = fact {
+                self.note_reply(look.node, command, *reply == Reply::Ok.as_json());
+            }
+        }
+    }
+
+    fn note_reply(&mut self, node: NodeId, command: &str, is_accepted: bool) {
+        let awaits = |it: &Deletion| it.node == node && it.unanswered.as_deref() == Some(command);
+        if let Some(oldest) = self.0.iter().position(awaits) {
+            if is_accepted {
+                self.0[oldest].unanswered = None;
+            } else {
+                self.0.remove(oldest);
+            }
+        } else if is_accepted {
+            for deletion in self.0.iter_mut().filter(|it| it.node == node) {
+                if let Some((_, added)) = deletion.additions.iter().find(|it| it.0 == command) {
                     deletion.slots = deletion.slots.without(added);
                 }
             }
         }
+    }
+
+    pub(super) fn forget(&mut self, node: NodeId) {
+        self.0.retain(|it| it.node != node);
+    }
+
+    pub(super) fn has_any(&self, node: NodeId) -> bool {
+        self.0.iter().any(|it| it.node == node)
+    }
+
+    /// Returns `true` if a command at this node has named the slot, and `conf` has no owner for it.
+    pub(super) fn is_unassigned(&self, node: NodeId, slot: u16, conf: &NodesConf) -> bool {
+        let is_named = self.0.iter().any(|it| it.node == node && it.slots.contains(slot));
+        is_named && conf.map.owner(slot).is_none()
     }
 
     /// The command counts only with its effect: a claim or a restart can fill the gap again.

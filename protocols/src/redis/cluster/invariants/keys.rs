@@ -7,6 +7,7 @@ use sim_engine::{
     Violation,
 };
 
+use super::deletions::Deletions;
 use super::evidence::files;
 use super::resharding::OLD_SNAPSHOT;
 use super::strangers::subcommand;
@@ -38,6 +39,8 @@ const UNCONFIRMED: &str = "a key can be on both nodes after MIGRATE has failed (
 #[derive(Debug, Default)]
 pub(super) struct KeysAtOwner {
     nodes: Vec<Holder>,
+    /// For each node, those since its last start as a master.
+    deletions: Deletions,
     /// The last write that has reached the source of a migration without its key.
     request: Option<Request>,
     exercised: u64,
@@ -74,9 +77,7 @@ struct Holder {
     /// Whether it has been a master since its start, which takes or imports the slots of all keys,
     /// and no command can have ended that.
     covers_snapshot: bool,
-    /// The slots of each `CLUSTER DELSLOTS` that it was sent since its last start as a master.
-    deletions: Vec<Slots>,
-    /// The keys that such a command has left behind, here or at the master that it has replaced.
+    /// The keys that `CLUSTER DELSLOTS` has left here, or at the master that it has replaced.
     left_behind: BTreeSet<Key>,
 }
 
@@ -85,25 +86,16 @@ impl Holder {
         use ClusterCommand::{AddSlots, DelSlots, Reset, SetSlot, Stable};
         self.covers_snapshot &=
             !matches!(command, AddSlots(_) | DelSlots(_) | Reset(_) | SetSlot(..) | Stable(_));
-        if let DelSlots(slots) = command {
-            self.deletions.push(slots.clone());
-        }
-    }
-
-    /// Returns `true` if a `CLUSTER DELSLOTS` has named the slot of the key, and it has no owner.
-    fn is_unassigned(&self, key: Key, table: &NodesConf) -> bool {
-        let slot = slot_of(key);
-        table.map.owner(slot).is_none() && self.deletions.iter().any(|it| it.contains(slot))
     }
 
     /// `clusterDelSlot` deletes no keys, and neither does a later claim of another master.
-    fn note_left_keys(&mut self, file: &NodesConf, look: &Step<'_>) {
+    fn note_left_keys(&mut self, deletions: &Deletions, file: &NodesConf, look: &Step<'_>) {
         self.left_behind.retain(|key| file.map.owner(slot_of(*key)) != Some(look.node));
-        if self.deletions.is_empty() {
+        if !deletions.has_any(look.node) {
             return;
         }
         for (key, _) in keyspace(look).into_iter().flat_map(Keyspace::iter) {
-            if self.is_unassigned(key, file) {
+            if deletions.is_unassigned(look.node, slot_of(key), file) {
                 self.left_behind.insert(key);
             }
         }
@@ -162,7 +154,7 @@ impl KeysAtOwner {
         holder.source = None;
         holder.covers_snapshot = member(look.memory(look.node)).is_some_and(Member::is_master);
         if holder.covers_snapshot {
-            holder.deletions.clear();
+            self.deletions.forget(look.node);
             holder.left_behind.clear();
         }
         holder.forget_absent_strays(look);
@@ -244,7 +236,8 @@ impl KeysAtOwner {
     /// The table counts, too, because the run can end before it is on disk.
     fn is_left_behind(&self, node: NodeId, key: Key, table: &NodesConf) -> bool {
         let holder = self.nodes.get(node.index());
-        holder.is_some_and(|it| it.left_behind.contains(&key) || it.is_unassigned(key, table))
+        holder.is_some_and(|it| it.left_behind.contains(&key))
+            || self.deletions.is_unassigned(node, slot_of(key), table)
     }
 
     fn exemption(&self, node: NodeId, key: Key) -> Option<&'static str> {
@@ -276,6 +269,7 @@ impl Invariant<RedisNode> for KeysAtOwner {
     }
 
     fn commanded(&mut self, _: Instant, node: NodeId, admin: &Admin) {
+        self.deletions.commanded(node, admin);
         if let Some(command) = subcommand(admin) {
             slot(&mut self.nodes, node).note_command(command);
         }
@@ -332,8 +326,9 @@ impl Invariant<RedisNode> for KeysAtOwner {
                 slot(&mut self.nodes, look.node).left_behind.extend(inherited);
             }
             slot(&mut self.nodes, look.node).note_imports(look.node, file);
-            slot(&mut self.nodes, look.node).note_left_keys(file, look);
+            slot(&mut self.nodes, look.node).note_left_keys(&self.deletions, file, look);
         }
+        self.deletions.look(look);
         self.check_source(look)
     }
 

@@ -138,8 +138,10 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
         {
             // Either side can have opened the slot, also if no key has moved.
             let target = member(delivery.memory(claim.owner));
+            // A restart opens the slots of keys that belong to others, which is no migration.
+            let is_own = |slot: &&u16| node.conf().map.owner(**slot) == Some(delivery.to);
             for side in target.into_iter().chain([node]) {
-                self.migrated.extend(side.conf().open.keys());
+                self.migrated.extend(side.conf().open.keys().filter(is_own));
             }
             // A replaced master deletes keys if it learns of the failover in parts.
             let successor = self.successors.get(claim.owner.index());

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{
-    Delivery, EventId, Evidence, Invariant, InvariantInfo, InvariantKind, Look, Meaning, NodeId,
-    Reads, Violation,
+    Delivery, EventId, Evidence, InvariantInfo, InvariantKind, Look, Meaning, NodeId, Reads,
+    Violation,
 };
 
 use super::unsaved::{UNSAVED, Unsaved};
@@ -34,9 +34,15 @@ impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
         statement: "at most one Sentinel is elected in an epoch",
         short: "at most one leader per epoch",
     };
+    const READS_DELIVERIES: bool = true;
 
-    fn reads(_: &RedisConfig) -> Reads {
-        Reads::FACTS
+    fn reads_facts_of(role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Sentinel(_))
+    }
+
+    /// Deliveries show the peers that a leader had to know.
+    fn note_delivery(&mut self, delivery: &Delivery<'_, RedisNode>) {
+        self.unsaved.delivered(delivery);
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
@@ -59,52 +65,6 @@ impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
 
     fn meanings(&self) -> Vec<Meaning> {
         self.evidence.clone()
-    }
-}
-
-/// [`OneLeaderPerEpoch`] with the deliveries, which show the peers that a leader had to know.
-#[derive(Debug, Default)]
-pub(super) struct Leaders {
-    rule: OneLeaderPerEpoch,
-    exercised: u64,
-}
-
-impl Invariant<RedisNode> for Leaders {
-    fn name(&self) -> &'static str {
-        OneLeaderPerEpoch::INFO.name
-    }
-
-    fn reads(&self, config: &RedisConfig) -> Reads {
-        OneLeaderPerEpoch::reads(config)
-    }
-
-    fn reads_role(&self, role: &RedisRole) -> bool {
-        matches!(role, RedisRole::Sentinel(_))
-    }
-
-    fn reads_deliveries(&self) -> bool {
-        true
-    }
-
-    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
-        self.rule.unsaved.delivered(delivery);
-    }
-
-    fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
-        for (event, fact) in look.facts() {
-            let result = self.rule.check(fact, event, look);
-            self.exercised += u64::from(!matches!(result, Ok(false)));
-            result?;
-        }
-        Ok(())
-    }
-
-    fn meanings(&self) -> Vec<Meaning> {
-        self.rule.meanings()
-    }
-
-    fn exercised(&self) -> u64 {
-        self.exercised
     }
 }
 

@@ -102,8 +102,8 @@ pub const INFO: &[InvariantInfo] = &{
 /// Creates the invariants for a run.
 pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
     let mut all = invariants::all();
-    all.push(Box::new(election::Leaders::default()));
     all.extend([
+        each_fact::<_, OneLeaderPerEpoch>(),
         each_fact::<_, OneVotePerEpoch>(),
         each_fact::<_, LeaderHasMajority>(),
         Box::new(odown::OdownAnswers::default()),

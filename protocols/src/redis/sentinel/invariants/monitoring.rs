@@ -22,7 +22,7 @@ pub(super) const MONITORING_RESUMES: InvariantInfo = InvariantInfo {
     kind: InvariantKind::Liveness,
     statement: "after a recovery, a Sentinel whose clock has never been wrong receives replies and \
                 its own hello messages from its servers, and replies from all other Sentinels of \
-                its master",
+                its master; it applies a newer epoch, address or ID from a hello message",
     short: "Sentinels monitor all instances",
 };
 

@@ -39,9 +39,10 @@ impl FactInvariant<RedisNode> for OdownNeedsQuorum {
         // After TILT the answers from before it count for one tick.
         let has_tilt_ended =
             look.facts().any(|(_, fact)| matches!(fact, Fact::Sentinel(SentinelEvent::TiltExited)));
-        let Some(sentinel) = emitter(look, event).filter(|_| !has_tilt_ended) else {
+        if has_tilt_ended {
             return Ok(false);
-        };
+        }
+        let Some(sentinel) = emitter(look, event) else { return Ok(false) };
         let now = sentinel.last_tick();
         let agrees = |peer: &&Peer| {
             let age = peer.answered_at.map(|at| now.since(at));

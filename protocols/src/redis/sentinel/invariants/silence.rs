@@ -22,7 +22,8 @@ pub(super) const SILENCE_IS_NOTICED: InvariantInfo = InvariantInfo {
     name: "silence-is-noticed",
     kind: InvariantKind::Liveness,
     statement: "outside TILT, a Sentinel whose clock has never been wrong considers an instance \
-                down if it has received no valid reply from it for down-after and 4 s",
+                down if it has received no valid reply from it for down-after and 4 s, and sends \
+                SCRIPT KILL if the instance keeps replying BUSY",
     short: "a silent instance becomes SDOWN",
 };
 

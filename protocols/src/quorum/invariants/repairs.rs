@@ -1,0 +1,141 @@
+//! A client repairs each outdated reply to a read, but only with `read_repair`.
+
+use sim_engine::{Delivery, EventId, Invariant, Look, Moment, NodeId, Reads, Recovery, Violation};
+
+use crate::kit::Round;
+use crate::quorum::QuorumNode;
+use crate::quorum::config::QuorumConfig;
+use crate::quorum::facts::Fact;
+use crate::quorum::message::Message;
+use crate::quorum::state::Version;
+use crate::vec_map::VecMap;
+
+/// A liveness property with a check of each repair, since later reads make up for a missing one.
+#[derive(Debug)]
+pub(super) struct WithRepairs {
+    property: Box<dyn Invariant<QuorumNode>>,
+    /// The last phase of each client.
+    phases: VecMap<NodeId, Phase>,
+    is_violated: bool,
+}
+
+#[derive(Clone, Debug)]
+struct Phase {
+    round: Round<Version>,
+    /// The version that a read has returned without writing it back.
+    returned: Option<(Version, EventId)>,
+    repaired: Vec<NodeId>,
+    /// True if a duplicate or a reply to another phase arrived before the read returned. A client
+    /// that counts it violates other invariants.
+    has_stray_reply: bool,
+}
+
+impl Phase {
+    fn new(number: u64) -> Self {
+        let round = Round::new(number);
+        Self { round, returned: None, repaired: Vec::new(), has_stray_reply: false }
+    }
+
+    fn check_repairs(&self, look: &Look<'_, QuorumNode>) -> Result<(), Violation> {
+        let Some((latest, event)) = self.returned else { return Ok(()) };
+        if self.has_stray_reply {
+            return Ok(());
+        }
+        for (replica, version) in self.round.replies() {
+            if *version < latest && !self.repaired.contains(replica) {
+                let client = look.node_list().name(look.node);
+                let name = look.node_list().name(*replica);
+                let why = format!("{client} did not repair {name}, whose reply was outdated");
+                return Err(Violation::new(why, [event, look.event]));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl WithRepairs {
+    pub(super) fn new(property: Box<dyn Invariant<QuorumNode>>) -> Self {
+        Self { property, phases: VecMap::new(), is_violated: false }
+    }
+
+    fn check_step(&mut self, look: &Look<'_, QuorumNode>) -> Result<(), Violation> {
+        let phase = self.phases.entry(look.node).or_insert_with(|| Phase::new(0));
+        if look.moment != Moment::Step {
+            *phase = Phase::new(0);
+        }
+        for (_, to, message) in look.sent() {
+            match *message {
+                // Late replies count until the next operation begins.
+                Message::Read { round, .. } | Message::Write { round, .. }
+                    if round != phase.round.number() =>
+                {
+                    phase.check_repairs(look)?;
+                    *phase = Phase::new(round);
+                }
+                Message::Repair { .. } => phase.repaired.push(to),
+                _ => {}
+            }
+        }
+        for (event, fact) in look.facts() {
+            if let Fact::ReadCompleted { version, .. } = fact {
+                phase.returned = Some((*version, event));
+            }
+        }
+        Ok(())
+    }
+}
+
+fn check_no_repair(look: &Look<'_, QuorumNode>) -> Result<(), Violation> {
+    let repair = look.sent().find(|(_, _, message)| matches!(message, Message::Repair { .. }));
+    let Some((event, replica, _)) = repair else { return Ok(()) };
+    let client = look.node_list().name(look.node);
+    let name = look.node_list().name(replica);
+    let why = format!("{client} repaired {name}, although `read_repair` is false");
+    Err(Violation::new(why, [event]))
+}
+
+impl Invariant<QuorumNode> for WithRepairs {
+    fn name(&self) -> &'static str {
+        self.property.name()
+    }
+
+    fn reads(&self, _: &QuorumConfig) -> Reads {
+        Reads::MESSAGES.and(Reads::FACTS).and(Reads::INCARNATIONS)
+    }
+
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, QuorumNode>) {
+        let Message::ReadReply { round, register } = *delivery.message else { return };
+        let Some(phase) = self.phases.get_mut(&delivery.to) else { return };
+        let counts = phase.round.record(round, delivery.from, register.record.version);
+        phase.has_stray_reply |= !counts && phase.returned.is_none();
+    }
+
+    fn look(&mut self, look: &Look<'_, QuorumNode>) -> Result<(), Violation> {
+        let result =
+            if look.config().read_repair { self.check_step(look) } else { check_no_repair(look) };
+        self.is_violated |= result.is_err();
+        result
+    }
+
+    fn recovery(&mut self, recovery: &Recovery<'_, QuorumNode>) -> Result<(), Violation> {
+        self.property.recovery(recovery)
+    }
+
+    fn suspension_reason(&self) -> Option<&str> {
+        self.property.suspension_reason()
+    }
+
+    fn duplicate(&self) -> Option<Box<dyn Invariant<QuorumNode>>> {
+        let property = self.property.duplicate()?;
+        let phases = self.phases.clone();
+        Some(Box::new(Self { property, phases, is_violated: self.is_violated }))
+    }
+
+    fn exercised(&self) -> u64 {
+        self.property.exercised() + u64::from(self.is_violated)
+    }
+}
