@@ -46,7 +46,7 @@ pub(super) const ALL: &[MutantInfo] = &[
     bug(
         COUNT_LATE_REPLIES,
         "a client counts replies to earlier operations",
-        &["durability", "regularity", "linearizability"],
+        &["durability", "regularity", "linearizability", "convergence"],
     ),
     bug(NO_WRITE_BACK, "a read returns without writing its value back", &["linearizability"]),
     bug(

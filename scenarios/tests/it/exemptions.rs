@@ -122,6 +122,11 @@ fn the_symptom_of_a_known_limit_fails_without_its_cause() {
         ("cluster-replaced-after-its-win", "", "update-without-slots", "views-converge"),
         ("raft-first-commit-takes-longer", "@slow-minority", "first-commit-needs-all", catch_up),
         ("redis-count-is-old-after-a-script", "", "ignore-lag", "bounded-replica-lag"),
+        ("redis-kill-without-a-script", "", "lag-from-ping", "bounded-replica-lag"),
+        ("quorum-repair-after-a-stray-reply", "", "no-late-repair", "convergence"),
+        ("quorum-repair-of-the-last-read", "", "no-late-repair", "convergence"),
+        ("redis-read-after-a-failed-save", "", "ignore-snapshot-error", "replies-fit-commands"),
+        ("redis-failover-after-a-disk-error", "", "ignore-failover-target", "commands-take-effect"),
     ] {
         let run = read(&format!("tests/testdata/regressions/{file}.json"));
         folder.file("s.json", &run.to_string());

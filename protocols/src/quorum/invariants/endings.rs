@@ -1,7 +1,7 @@
 //! When and how the operations of clients end.
 
 use sim_engine::{
-    End, Ended, Ending, Invariant, InvariantInfo, Look, Operation, OperationRecord, Reads, Reply,
+    End, Ending, Invariant, InvariantInfo, Look, Operation, OperationRecord, Reads, Reply,
     Violation,
 };
 
@@ -24,21 +24,18 @@ impl ValidEndings {
     );
 }
 
-fn check_ending(
-    end: &End<'_, QuorumNode>,
-    record: &OperationRecord,
-    ended: &Ended,
-) -> Result<(), Violation> {
+fn check_ending(end: &End<'_, QuorumNode>, record: &OperationRecord) -> Result<(), Violation> {
     let client = end.node_list().name(record.client);
-    let witness = [record.invoked, ended.event];
+    let ended = record.ended.as_ref();
+    let witness = [record.invoked].into_iter().chain(ended.map(|it| it.event));
     let is_write = matches!(record.operation, Operation::Write { .. });
-    if is_write && matches!(ended.ending, Ending::Ok(Reply::Value(_))) {
+    if is_write && ended.is_some_and(|it| matches!(it.ending, Ending::Ok(Reply::Value(_)))) {
         return Err(Violation::new(format!("a write of {client} returned a value"), witness));
     }
     let role = &end.node_list().node_spec(record.client).role;
     let Some(times) = times_of_client(end.config(), role) else { return Ok(()) };
     let limit = times.client_give_up;
-    let waited = ended.at.since(record.invoked_at);
+    let waited = ended.map_or(end.at, |it| it.at).since(record.invoked_at);
     if waited > limit && !end.machine(record.client).had_fault(record.invoked_at) {
         let why = format!("{client} waited for {waited}, although it must give up after {limit}");
         return Err(Violation::new(why, witness));
@@ -61,9 +58,8 @@ impl Invariant<QuorumNode> for ValidEndings {
 
     fn at_end(&mut self, end: &End<'_, QuorumNode>) -> Result<(), Violation> {
         for record in &end.history.operations {
-            let Some(ended) = &record.ended else { continue };
             self.exercised += 1;
-            check_ending(end, record, ended)?;
+            check_ending(end, record)?;
         }
         Ok(())
     }

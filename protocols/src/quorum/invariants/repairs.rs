@@ -1,12 +1,15 @@
 //! A client repairs each outdated reply to a read, but only with `read_repair`.
 
-use sim_engine::{Delivery, EventId, Invariant, Look, Moment, NodeId, Reads, Recovery, Violation};
+use sim_engine::{
+    Delivery, End, EventId, Invariant, Look, Moment, NodeId, NodeList, Reads, Recovery, Violation,
+};
 
 use crate::kit::Round;
 use crate::quorum::QuorumNode;
 use crate::quorum::config::QuorumConfig;
 use crate::quorum::facts::Fact;
 use crate::quorum::message::Message;
+use crate::quorum::roles::QuorumRole;
 use crate::quorum::state::Version;
 use crate::vec_map::VecMap;
 
@@ -25,28 +28,22 @@ struct Phase {
     /// The version that a read has returned without writing it back.
     returned: Option<(Version, EventId)>,
     repaired: Vec<NodeId>,
-    /// True if a duplicate or a reply to another phase arrived before the read returned. A client
-    /// that counts it violates other invariants.
-    has_stray_reply: bool,
 }
 
 impl Phase {
     fn new(number: u64) -> Self {
         let round = Round::new(number);
-        Self { round, returned: None, repaired: Vec::new(), has_stray_reply: false }
+        Self { round, returned: None, repaired: Vec::new() }
     }
 
-    fn check_repairs(&self, look: &Look<'_, QuorumNode>) -> Result<(), Violation> {
+    fn check_repairs(&self, client: NodeId, nodes: &NodeList<QuorumRole>) -> Result<(), Violation> {
         let Some((latest, event)) = self.returned else { return Ok(()) };
-        if self.has_stray_reply {
-            return Ok(());
-        }
         for (replica, version) in self.round.replies() {
             if *version < latest && !self.repaired.contains(replica) {
-                let client = look.node_list().name(look.node);
-                let name = look.node_list().name(*replica);
+                let client = nodes.name(client);
+                let name = nodes.name(*replica);
                 let why = format!("{client} did not repair {name}, whose reply was outdated");
-                return Err(Violation::new(why, [event, look.event]));
+                return Err(Violation::new(why, [event]));
             }
         }
         Ok(())
@@ -69,7 +66,7 @@ impl WithRepairs {
                 Message::Read { round, .. } | Message::Write { round, .. }
                     if round != phase.round.number() =>
                 {
-                    phase.check_repairs(look)?;
+                    phase.check_repairs(look.node, look.node_list())?;
                     *phase = Phase::new(round);
                 }
                 Message::Repair { .. } => phase.repaired.push(to),
@@ -110,13 +107,22 @@ impl Invariant<QuorumNode> for WithRepairs {
     fn delivered(&mut self, delivery: &Delivery<'_, QuorumNode>) {
         let Message::ReadReply { round, register } = *delivery.message else { return };
         let Some(phase) = self.phases.get_mut(&delivery.to) else { return };
-        let counts = phase.round.record(round, delivery.from, register.record.version);
-        phase.has_stray_reply |= !counts && phase.returned.is_none();
+        phase.round.record(round, delivery.from, register.record.version);
     }
 
     fn look(&mut self, look: &Look<'_, QuorumNode>) -> Result<(), Violation> {
         let result =
             if look.config().read_repair { self.check_step(look) } else { check_no_repair(look) };
+        self.is_violated |= result.is_err();
+        result
+    }
+
+    fn at_end(&mut self, end: &End<'_, QuorumNode>) -> Result<(), Violation> {
+        // A stalled client may still have its repair to send.
+        let is_prompt = |client: NodeId| !end.machine(client).was_stalled(end.at);
+        let mut phases = self.phases.iter().filter(|(client, _)| is_prompt(**client));
+        let result =
+            phases.try_for_each(|(client, phase)| phase.check_repairs(*client, end.node_list()));
         self.is_violated |= result.is_err();
         result
     }

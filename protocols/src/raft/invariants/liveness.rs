@@ -113,7 +113,9 @@ struct Member {
     uncommitted_backlog: u64,
     /// The highest index that it has acknowledged since then.
     matched: u64,
-    /// When it last acknowledged a higher index or a part of a snapshot.
+    /// The lowest index that it has rejected, while a leader searches for their common prefix.
+    rejected: u64,
+    /// When one of these last changed, or it acknowledged a part of a snapshot.
     advanced_at: Option<Instant>,
 }
 
@@ -149,6 +151,7 @@ impl FollowersCatchUp {
             backlog: self.target.saturating_sub(common_prefix(recovery, *id)),
             uncommitted_backlog: no_op.saturating_sub(common_prefix(recovery, *id)),
             matched: 0,
+            rejected: u64::MAX,
             advanced_at: None,
         };
         let recovered = self.configuration.iter().filter(|id| recovery.window.core.contains(id));
@@ -165,6 +168,10 @@ impl FollowersCatchUp {
                     result: AppendResult::Matches { index, .. },
                     ..
                 }) if index > member.matched => member.matched = index,
+                Message::AppendEntriesReply(AppendReply {
+                    result: AppendResult::Conflict { prev_index, .. },
+                    ..
+                }) if prev_index < member.rejected => member.rejected = prev_index,
                 Message::InstallSnapshotReply(_) => {}
                 _ => continue,
             }

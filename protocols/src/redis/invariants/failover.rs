@@ -15,6 +15,8 @@ pub(super) struct Failovers {
     /// Whether each connected replica is online.
     replicas: VecMap<NodeId, bool>,
     stage: Stage,
+    /// When the last `FAILOVER` was accepted.
+    accepted_at: Instant,
 }
 
 #[derive(Clone, Debug)]
@@ -58,19 +60,28 @@ impl Failovers {
             self.is_master = stepped(look).is_some_and(|server| server.master().is_none());
         }
         for (event, fact) in look.facts() {
-            // A failed sync can discard facts.
             if !self.requests.is_empty()
-                && !look.machine(look.node).had_disk_error(started_at)
+                && !self.may_lack_evidence(look, fact, started_at)
                 && let Some(why) = self.defect(look, fact)
             {
                 return Err(Violation::new(why, [event]));
             }
-            self.note_fact(fact);
+            self.note_fact(look.at, fact);
         }
         Ok(())
     }
 
-    fn note_fact(&mut self, fact: &Fact) {
+    /// A failed sync can discard the earlier facts by which this one is judged.
+    fn may_lack_evidence(&self, look: &Look<'_, RedisNode>, fact: &Fact, start: Instant) -> bool {
+        let machine = look.machine(look.node);
+        match fact {
+            Fact::Reply { .. } => false,
+            Fact::Demoted { .. } => machine.had_disk_error(self.accepted_at),
+            _ => machine.had_disk_error(start),
+        }
+    }
+
+    fn note_fact(&mut self, at: Instant, fact: &Fact) {
         match fact {
             Fact::Continue { to: replica, .. } | Fact::ReplicaOnline { replica } => {
                 self.replicas.insert(*replica, true);
@@ -88,7 +99,10 @@ impl Failovers {
                     self.stage = Stage::HandingOver;
                 }
             }
-            Fact::FailoverRequested { target } => self.stage = Stage::Waiting(*target),
+            Fact::FailoverRequested { target } => {
+                self.stage = Stage::Waiting(*target);
+                self.accepted_at = at;
+            }
             Fact::LinkUp { .. } | Fact::Process(ProcessFact::FailoverAborted) => {
                 self.stage = Stage::Idle;
             }

@@ -6,6 +6,7 @@ use super::{own_config, slot, stepped};
 use crate::redis::RedisNode;
 use crate::redis::admin::Admin;
 use crate::redis::config::RedisConfig;
+use crate::redis::facts::Fact;
 use crate::redis::message::Message;
 use crate::redis::roles::{Port, RedisRole};
 use crate::redis::server::Replica;
@@ -34,17 +35,22 @@ struct Activity {
     data: u64,
     /// Whether the administrator has started a script that only `SCRIPT KILL` ends.
     had_script: bool,
+    /// Whether a `SCRIPT KILL` has arrived since.
+    had_kill: bool,
     /// When the lag of each replica began, by the wall clock of the server: at its last
     /// acknowledgement, empty line or `PSYNC`, or when it was sent a snapshot.
     contacts: VecMap<NodeId, Instant>,
 }
 
 impl Activity {
-    /// During a script the server replies `BUSY`, but does not count its replicas.
-    fn note_command(&mut self, at: Instant, command: &Command) {
-        if self.had_script && *command == Command::ScriptKill {
-            self.since = at;
-        }
+    fn note_command(&mut self, command: &Command) {
+        self.had_kill |= self.had_script && *command == Command::ScriptKill;
+    }
+
+    /// During a script the server replies `BUSY`, but does not count its replicas. Its report of
+    /// the end counts only after both commands.
+    fn ends_script(&self, look: &Look<'_, RedisNode>) -> bool {
+        self.had_kill && look.facts().any(|(_, fact)| matches!(fact, Fact::ScriptKilled { .. }))
     }
 }
 
@@ -68,19 +74,19 @@ impl Invariant<RedisNode> for BoundedLag {
                 slot(&mut self.activity, delivery.to).contacts.insert(delivery.from, now);
             }
             Message::Command { command, .. } => {
-                slot(&mut self.activity, delivery.to).note_command(delivery.at, command);
+                slot(&mut self.activity, delivery.to).note_command(command);
             }
             _ => {}
         }
     }
 
-    fn commanded(&mut self, at: Instant, node: NodeId, admin: &Admin) {
+    fn commanded(&mut self, _: Instant, node: NodeId, admin: &Admin) {
         let activity = slot(&mut self.activity, node);
         match admin {
             Admin::EndlessScript {} => activity.had_script = true,
             Admin::Run(command)
             | Admin::Cli(CommandLine { command, .. })
-            | Admin::RunLine(CommandLine { command, .. }) => activity.note_command(at, command),
+            | Admin::RunLine(CommandLine { command, .. }) => activity.note_command(command),
             _ => {}
         }
     }
@@ -92,7 +98,7 @@ impl Invariant<RedisNode> for BoundedLag {
     fn look(&mut self, look: &Look<'_, RedisNode>) -> Result<(), Violation> {
         let Some(server) = stepped(look) else { return Ok(()) };
         let activity = slot(&mut self.activity, look.node);
-        if look.at.since(activity.last) > Duration::millis(1100) {
+        if look.at.since(activity.last) > Duration::millis(1100) || activity.ends_script(look) {
             activity.since = look.at;
         }
         activity.last = look.at;

@@ -1,17 +1,19 @@
 //! What a server replies to the commands of clients.
 
+use std::collections::BTreeSet;
+
 use sim_engine::{
     Delivery, Duration, EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look, Moment,
-    Reads, Topics, Violation,
+    NodeId, Reads, Topics, Violation,
 };
 
 use super::{has_waited, server, slot, stepped};
-use crate::redis::admin::Paused;
+use crate::redis::admin::{Admin, AdminLine, Order, Paused};
 use crate::redis::config::RedisConfig;
 use crate::redis::message::Message;
 use crate::redis::roles::RedisRole;
 use crate::redis::server::{Hold, Server};
-use crate::redis::state::{Command, Entry, Item, Refusal, Reply};
+use crate::redis::state::{Change, Command, Entry, Item, Refusal, Reply};
 use crate::redis::{Fact, ProcessFact, RedisNode};
 
 pub(super) const REPLIES_FIT_COMMANDS: InvariantInfo = InvariantInfo {
@@ -32,6 +34,8 @@ pub(super) struct RepliesFitCommands {
     requests: Vec<Vec<Option<Request>>>,
     /// When the snapshot of each server has failed, unless another one can have succeeded since.
     failed_saves: Vec<Option<Instant>>,
+    /// The servers that have been sent `SAVE`, which reports its success only by its reply.
+    told_to_save: BTreeSet<NodeId>,
     /// The last delivery of a `WAIT` that needs no replica.
     satisfied_wait: Option<EventId>,
     exercised: u64,
@@ -130,12 +134,13 @@ impl RepliesFitCommands {
                 Fact::Process(ProcessFact::RdbSaveFailed) if !has_waited(look, event) => {
                     *failed_at = Some(look.at);
                 }
-                // The reply can be that to `SAVE`.
-                Fact::RdbSave { .. } | Fact::Reply { .. } => *failed_at = None,
+                Fact::RdbSave { .. } => *failed_at = None,
+                Fact::Reply { .. } if self.told_to_save.contains(&look.node) => *failed_at = None,
                 _ => {}
             }
         }
-        if look.moment != Moment::Step || !look.synced.is_empty() {
+        let has_saved = look.synced.iter().any(|change| matches!(change, Change::Rdb(_)));
+        if look.moment != Moment::Step || has_saved {
             *failed_at = None;
         }
     }
@@ -168,6 +173,12 @@ impl Invariant<RedisNode> for RepliesFitCommands {
 
     fn reads_deliveries(&self) -> bool {
         true
+    }
+
+    fn commanded(&mut self, _: Instant, node: NodeId, command: &Admin) {
+        if matches!(command, Admin::Line(AdminLine { order: Order::Save, .. })) {
+            self.told_to_save.insert(node);
+        }
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
