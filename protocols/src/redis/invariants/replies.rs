@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 
 use sim_engine::{
-    Delivery, Duration, EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look, Moment,
-    NodeId, Reads, Topics, Violation,
+    Delivery, Duration, Effect, EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look,
+    Moment, NodeId, Reads, Topics, Violation,
 };
 
 use super::{has_waited, server, slot, stepped};
 use crate::redis::admin::{Admin, AdminLine, Order, Paused};
 use crate::redis::config::RedisConfig;
 use crate::redis::message::Message;
-use crate::redis::roles::RedisRole;
+use crate::redis::roles::{Port, RedisRole};
 use crate::redis::server::{Hold, Server};
 use crate::redis::state::{Change, Command, Entry, Item, Refusal, Reply};
 use crate::redis::{Fact, ProcessFact, RedisNode};
@@ -126,12 +126,23 @@ impl Request {
     }
 }
 
+/// A replica that cannot store the snapshot of its master closes their link. That is no failed save
+/// of its own, and stops no writes.
+fn leaves_master(look: &Look<'_, RedisNode>) -> bool {
+    look.released.iter().any(|released| match released.effect {
+        Effect::Close(link) => link.port == Port::Replication && link.is_dialed(),
+        _ => false,
+    })
+}
+
 impl RepliesFitCommands {
     fn note_saves(&mut self, look: &Look<'_, RedisNode>) {
         let failed_at = slot(&mut self.failed_saves, look.node);
         for (event, fact) in look.facts() {
             match fact {
-                Fact::Process(ProcessFact::RdbSaveFailed) if !has_waited(look, event) => {
+                Fact::Process(ProcessFact::RdbSaveFailed)
+                    if !has_waited(look, event) && !leaves_master(look) =>
+                {
                     *failed_at = Some(look.at);
                 }
                 Fact::RdbSave { .. } => *failed_at = None,
