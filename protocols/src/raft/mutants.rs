@@ -92,6 +92,7 @@ pub(super) const ALWAYS_UNHEALTHY: Mutant = Mutant("always-unhealthy");
 pub(super) const REFUSES_AFTER_RESTART: Mutant = Mutant("refuses-after-restart");
 /// A leader takes the command to demote a voter for one to remove it.
 pub(super) const DEMOTE_REMOVES: Mutant = Mutant("demote-removes");
+/// A new leader waits for all voters before its first commit.
 pub(super) const FIRST_COMMIT_NEEDS_ALL: Mutant = Mutant("first-commit-needs-all");
 
 /// All mutants.

@@ -1,11 +1,13 @@
 //! What servers report: one fact for each line in the log of Redis that concerns replication.
 
+use std::fmt::Display;
+
 use sim_engine::{Meaning, NodeId, Topics};
 
 pub(super) use super::cluster::ClusterFact;
 use super::events::SentinelEvent;
 use super::process::ProcessFact;
-use super::state::{Position, ReplicationId};
+use super::state::{Position, ReplicationId, Reply};
 use crate::kit;
 
 /// Changes of replication IDs, and snapshots that replace data.
@@ -366,9 +368,22 @@ impl Fact {
     }
 }
 
-/// The meaning of `COMMAND => REPLY`, the notation of recordings.
+/// Recordings write `COMMAND => REPLY`. Facts keep this notation, to be compared with them.
+const REPLY_SEPARATOR: &str = " => ";
+
+/// Returns a command with its reply, in the notation of recordings.
+pub(super) fn with_reply(command: &impl Display, reply: &Reply) -> String {
+    format!("{command}{REPLY_SEPARATOR}{}", reply.as_json())
+}
+
+/// Returns `true` if `text` is this command [with a reply](with_reply).
+pub(super) fn is_reply_to(text: &str, command: &str) -> bool {
+    text.strip_prefix(command).is_some_and(|rest| rest.starts_with(REPLY_SEPARATOR))
+}
+
+/// The meaning of a command [with its reply](with_reply).
 fn replies(text: &str) -> Vec<Meaning> {
-    let parts = text.split_once(" => ").into_iter();
+    let parts = text.split_once(REPLY_SEPARATOR).into_iter();
     parts
         .map(|(command, reply)| Meaning::Replies { command: command.into(), reply: reply.into() })
         .collect()

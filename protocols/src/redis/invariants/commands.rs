@@ -14,7 +14,7 @@ use super::failover::Failovers;
 use super::{CRON, emitter, own_config, server, slot, snapshot_time, stepped};
 use crate::redis::admin::{Admin, AdminLine, Order, Paused};
 use crate::redis::config::RedisConfig;
-use crate::redis::facts::SYNC;
+use crate::redis::facts::{SYNC, is_reply_to};
 use crate::redis::roles::{RedisRole, servers};
 use crate::redis::server::{Hold, RETRY_DELAY, Server};
 use crate::redis::state::Refusal;
@@ -57,7 +57,7 @@ struct Orders {
     /// The first `SHUTDOWN`, unless the server has refused one.
     shutdown_at: Option<Instant>,
     has_shutdown: bool,
-    /// Those whose effect is checked, with the beginning of their replies.
+    /// Those whose effect is checked, each as its reply quotes it.
     changes: Vec<(String, Admin)>,
     answers: Answers,
     failovers: Failovers,
@@ -116,7 +116,7 @@ impl Invariant<RedisNode> for CommandsTakeEffect {
                     return Err(Violation::new(why, [event]));
                 }
                 Fact::Reply { text } => {
-                    let order = orders.changes.iter().find(|(start, _)| text.starts_with(start));
+                    let order = orders.changes.iter().find(|(line, _)| is_reply_to(text, line));
                     let Some((_, command)) = order else { continue };
                     let Some(server) = emitter(look, event) else { continue };
                     self.exercised += 1;
@@ -237,7 +237,7 @@ impl Orders {
             self.saves += 1;
         }
         if has_known_effect(command) {
-            self.changes.push((format!("{command} => "), command.clone()));
+            self.changes.push((command.to_string(), command.clone()));
         }
         match command {
             Admin::Slow { takes: length, .. }

@@ -4,6 +4,7 @@ use sim_engine::{Duration, Instant, Look, Moment, NodeId, Violation};
 
 use super::stepped;
 use crate::redis::admin::Admin;
+use crate::redis::facts::is_reply_to;
 use crate::redis::{Fact, ProcessFact, RedisNode};
 use crate::vec_map::VecMap;
 
@@ -21,8 +22,8 @@ pub(super) struct Failovers {
 
 #[derive(Clone, Debug)]
 struct Request {
-    /// The beginning of its reply.
-    start: String,
+    /// The command, as its reply quotes it.
+    line: String,
     target: Option<String>,
     has_valid_options: bool,
 }
@@ -42,7 +43,7 @@ impl Failovers {
         let Admin::Failover { to, timeout, force } = command else { return };
         let may_force = to.is_some() && timeout.is_some();
         self.requests.push(Request {
-            start: format!("{command} => "),
+            line: command.to_string(),
             target: to.clone(),
             has_valid_options: *timeout != Some(Duration::ZERO) && (may_force || !*force),
         });
@@ -140,7 +141,7 @@ impl Failovers {
 
     /// Returns the command of a reply, unless it is ambiguous: a timeout below 1 ms reads as 0.
     fn request(&self, reply: &str) -> Option<&Request> {
-        let mut matching = self.requests.iter().filter(|it| reply.starts_with(&it.start));
+        let mut matching = self.requests.iter().filter(|it| is_reply_to(reply, &it.line));
         let first = matching.next()?;
         matching.all(|it| it.has_valid_options == first.has_valid_options).then_some(first)
     }

@@ -1,14 +1,14 @@
 //! What `min-replicas-to-write` guarantees.
 
-use sim_engine::{Delivery, Duration, Effect, Instant, Invariant, Look, NodeId, Reads, Violation};
+use sim_engine::{Delivery, Duration, Instant, Invariant, Look, NodeId, Reads, Violation};
 
-use super::{own_config, slot, stepped};
+use super::{overflowed_replicas, own_config, slot, stepped};
 use crate::redis::RedisNode;
 use crate::redis::admin::Admin;
 use crate::redis::config::RedisConfig;
 use crate::redis::facts::Fact;
 use crate::redis::message::Message;
-use crate::redis::roles::{Port, RedisRole};
+use crate::redis::roles::RedisRole;
 use crate::redis::server::Replica;
 use crate::redis::state::cluster::CommandLine;
 use crate::redis::state::{Command, Reply};
@@ -135,10 +135,7 @@ impl Invariant<RedisNode> for BoundedLag {
         self.exercised += 1;
         let now = look.machine(look.node).time_of_day;
         // The write itself can overflow the buffer of a replica, which is then dropped.
-        let dropped = look.released.iter().filter_map(|released| match released.effect {
-            Effect::Close(link) if link.port == Port::Replication => Some(link.peer),
-            _ => None,
-        });
+        let dropped = overflowed_replicas(look);
         let connected = server.replicas().iter().map(Replica::node).chain(dropped);
         let contacts = connected.filter_map(|replica| activity.contacts.get(&replica));
         // On a slow CPU, the next count waits behind earlier input.

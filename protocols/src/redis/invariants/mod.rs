@@ -35,10 +35,11 @@ pub use self_reported::WaitMeansExecuted;
 pub(super) use service::config_of;
 pub use synchronization::{NoNeedlessFullSync, NoSyncWithoutMaster};
 
-use sim_engine::{EventId, Invariant, InvariantInfo, InvariantKind, Look, NodeId};
+use sim_engine::{Effect, EventId, Invariant, InvariantInfo, InvariantKind, LinkId, Look, NodeId};
 
+use super::roles::Port;
 use super::server::Server;
-use super::{Instance, RedisConfig, RedisNode};
+use super::{Fact, Instance, RedisConfig, RedisNode};
 use crate::kit::{
     FactInvariant, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered,
     each_fact, each_recovery,
@@ -171,4 +172,21 @@ pub(super) fn has_waited(look: &Look<'_, RedisNode>, effect: EventId) -> bool {
 /// Returns the server in the state in which it emitted a fact.
 fn emitter<'a>(look: &Look<'a, RedisNode>, fact: EventId) -> Option<&'a Server> {
     if has_waited(look, fact) { None } else { stepped(look) }
+}
+
+/// Returns the replication links that a server closes in this step.
+fn closed_links(look: &Look<'_, RedisNode>) -> impl Iterator<Item = LinkId<Port>> {
+    look.released.iter().filter_map(|released| match released.effect {
+        Effect::Close(link) if link.port == Port::Replication => Some(link),
+        _ => None,
+    })
+}
+
+/// Returns the replicas that a master drops in this step because their output buffers are full.
+fn overflowed_replicas(look: &Look<'_, RedisNode>) -> impl Iterator<Item = NodeId> {
+    let reported = look.facts().filter_map(|(_, fact)| match fact {
+        Fact::BufferLimit { replica, .. } => Some(*replica),
+        _ => None,
+    });
+    reported.filter(|replica| closed_links(look).any(|link| link.peer == *replica))
 }

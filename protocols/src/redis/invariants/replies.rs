@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 
 use sim_engine::{
-    Delivery, Duration, Effect, EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look,
-    Moment, NodeId, Reads, Topics, Violation,
+    Delivery, Duration, EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look, Moment,
+    NodeId, Reads, Topics, Violation,
 };
 
-use super::{has_waited, server, slot, stepped};
+use super::{closed_links, has_waited, server, slot, stepped};
 use crate::redis::admin::{Admin, AdminLine, Order, Paused};
 use crate::redis::config::RedisConfig;
 use crate::redis::message::Message;
-use crate::redis::roles::{Port, RedisRole};
+use crate::redis::roles::RedisRole;
 use crate::redis::server::{Hold, Server};
 use crate::redis::state::{Change, Command, Entry, Item, Refusal, Reply};
 use crate::redis::{Fact, ProcessFact, RedisNode};
@@ -129,10 +129,7 @@ impl Request {
 /// A replica that cannot store the snapshot of its master closes their link. That is no failed save
 /// of its own, and stops no writes.
 fn leaves_master(look: &Look<'_, RedisNode>) -> bool {
-    look.released.iter().any(|released| match released.effect {
-        Effect::Close(link) => link.port == Port::Replication && link.is_dialed(),
-        _ => false,
-    })
+    closed_links(look).any(|link| link.is_dialed())
 }
 
 impl RepliesFitCommands {

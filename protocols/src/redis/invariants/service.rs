@@ -98,7 +98,8 @@ fn impatience(recovery: &Recovered<'_>, client: &ClientSettings) -> Option<Strin
     let wait = client.wait.map_or(Duration::ZERO, |_| round_trip + confirmation);
     let limit = client.wait.map(|wait| wait.timeout).filter(|limit| *limit > Duration::ZERO);
     // Without enough replicas, the outcome of each write is unknown: no reply counts.
-    let replicas = client.wait.map(|_| time_to_reach_master(recovery) + times.client_give_up);
+    let awaited = client.wait.filter(|wait| wait.replicas > 0);
+    let replicas = awaited.map(|_| time_to_reach_master(recovery) + times.client_give_up);
     too_slow("a connection", round_trip, times.client_retry)
         .or_else(|| too_slow("an operation", search + sync + wait, times.client_give_up))
         .or_else(|| too_slow("a reply", times.client_give_up.times(2), reply_limit(recovery)))

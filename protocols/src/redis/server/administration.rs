@@ -11,7 +11,7 @@ use super::failover::FAILING_OVER;
 use super::{Caller, LinkState, Server};
 use crate::redis::admin::{Admin, AdminLine, Order, Series};
 use crate::redis::config::Overrides;
-use crate::redis::facts::Fact;
+use crate::redis::facts::{Fact, with_reply};
 use crate::redis::mutants::IGNORE_REPLICAOF;
 use crate::redis::process::ProcessFact;
 use crate::redis::roles::Port;
@@ -274,11 +274,9 @@ fn administrator(cx: &Cx<'_>) -> Caller {
 
 /// Reports the reply to a command.
 pub(super) fn report(command: &impl Display, reply: &Reply, out: &mut Out) {
+    let text = with_reply(command, reply);
     out.emit(match reply {
-        Reply::Error(why) => Fact::CommandRefused {
-            text: format!("{command} => {}", reply.as_json()),
-            why: why.text(),
-        },
-        _ => Fact::Reply { text: format!("{command} => {}", reply.as_json()) },
+        Reply::Error(why) => Fact::CommandRefused { text, why: why.text() },
+        _ => Fact::Reply { text },
     });
 }

@@ -1,13 +1,13 @@
 //! The keys of a master show the writes that it has confirmed.
 
-use sim_engine::{Effect, Look, NodeId, Violation};
+use sim_engine::{Look, NodeId, Violation};
 
 use super::{AcknowledgedWrites, Request, slot};
 use crate::redis::RedisNode;
 use crate::redis::invariants::holder::Cause;
 use crate::redis::invariants::losses::{Loss, Write, last_of_keys, violation};
+use crate::redis::invariants::overflowed_replicas;
 use crate::redis::message::Message;
-use crate::redis::roles::Port;
 use crate::redis::server::Server;
 
 impl AcknowledgedWrites {
@@ -25,12 +25,7 @@ impl AcknowledgedWrites {
             })
         };
         // The `SELECT` before a write can overflow the buffer of a replica, which is then dropped.
-        let is_dropped = |replica: &NodeId| {
-            look.released.iter().any(|released| match released.effect {
-                Effect::Close(link) => link.port == Port::Replication && link.peer == *replica,
-                _ => false,
-            })
-        };
+        let is_dropped = |replica: &NodeId| overflowed_replicas(look).any(|it| it == *replica);
         if !request.replicas.iter().all(|replica| is_sent(replica) || is_dropped(replica)) {
             write.withheld_by = Some(look.node);
         }
