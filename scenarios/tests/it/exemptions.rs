@@ -238,3 +238,20 @@ fn the_own_time_limit_of_a_quorum_client_can_suspend_liveness() {
     folder.file("s.json", &run.to_string());
     assert_result(&folder, "s.json", 0, "suspended requests-answered");
 }
+
+#[test]
+fn only_a_wait_that_needs_a_replica_can_suspend_liveness() {
+    let folder = Folder::new("exemptions-wait");
+    let mut run = read("catalog/redis/redis-replication-chaos.json");
+    run["variants"] = json!([]);
+    run["systems"][0]["config"]["client_give_up"] = json!("5s");
+    run["steps"] = json!([{"at": "300ms", "lasts": "100ms", "do": {"crash": {"node": "redis1"}}}]);
+    for replicas in [0, 1] {
+        let wait = json!({"replicas": replicas, "timeout": "200ms"});
+        run["nodes"][3]["role"]["client"]["wait"] = wait;
+        folder.file(&format!("wait-{replicas}.json"), &run.to_string());
+    }
+    let mutated = "wait-0.json --mutant loading-after-restart";
+    assert_result(&folder, mutated, 1, "violated operations-succeed");
+    assert_result(&folder, "wait-1.json", 0, "suspended operations-succeed");
+}
