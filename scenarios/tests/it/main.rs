@@ -80,6 +80,7 @@ mod releases;
 mod report;
 mod round_trip;
 mod samples;
+#[cfg(feature = "schema-tests")]
 mod schema;
 mod site;
 mod slides;

@@ -136,3 +136,17 @@ fn translations_of_a_file_and_of_a_scenario_are_used() {
         }
     }
 }
+
+#[test]
+fn saved_servers_are_audited_with_all_their_members() {
+    for release in Release::with("servers.json") {
+        let recorded: Value = release.json("servers-audit.json");
+        let words = "audit servers.json --seeds 2 --no-files --format json";
+        let audit = Printed::of(&release.copy(), words).json();
+        assert_contains(&audit["hosts"], &recorded["hosts"], "hosts");
+        assert_eq!(audit["passed"], recorded["passed"]);
+        for key in ["fault", "target", "writes"] {
+            assert_eq!(column(&audit["results"], key), column(&recorded["results"], key));
+        }
+    }
+}

@@ -40,5 +40,10 @@ pub mod bc7433f {
     pub mod tokio;
 }
 
+pub mod a294ad3 {
+    pub mod engine;
+    pub mod tokio;
+}
+
 pub mod globs;
 pub mod renamed;

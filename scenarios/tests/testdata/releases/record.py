@@ -10,9 +10,11 @@ import json
 import os
 import re
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
@@ -113,12 +115,15 @@ def models() -> list[str]:
 
 def record_commands() -> dict[str, dict[str, list[str]]]:
     """For each command its flags, each with all values if they are enumerated, or else a sample."""
-    names = re.findall(r"^  ([a-z-]+) ", run("--help").stdout.split("Arguments:")[0], re.M)
+    # Since 0.1.5, `--help` has only the common commands and flags.
+    overview = run("--help-all", codes=(0, 2)).stdout or run("--help").stdout
+    names = re.findall(r"^  ([a-z-]+) ", overview.split("Arguments:")[0], re.M)
     commands = {}
     for name in ["", *names]:
         flags = {}
-        for short, flag, kind in re.findall(r"^ +(?:(-\w), )?(--[a-z-]+)(?: \[?<(.+?)>)?", run(f"{name} --help").stdout, re.M):
-            if flag in ("--help", "--version"):
+        page = run(f"{name} --help").stdout if name else overview
+        for short, flag, kind in re.findall(r"^ +(?:(-\w), )?(--[a-z-]+)(?: \[?<(.+?)>)?", page, re.M):
+            if flag in ("--help", "--help-all", "--version"):
                 continue
             values: list[str] = []
             if kind:
@@ -247,6 +252,34 @@ def record_translation() -> None:
     write("translation/zh.json", entries.replace('""', '"五台服务器从中选出一台"'))
 
 
+def free_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return int(listener.getsockname()[1])
+
+
+def record_servers(scratch: Path) -> None:
+    """What `audit --save` keeps of a master, a replica and three Sentinels, and the audit of that file."""
+    master, replica, *sentinels = (free_port() for _ in range(5))
+    lines = {master: "repl-diskless-sync-delay 0\nmin-replicas-to-write 1", replica: f"replicaof 127.0.0.1 {master}"}
+    for port in sentinels:
+        lines[port] = f"sentinel monitor shop 127.0.0.1 {master} 2\nsentinel down-after-milliseconds shop 3000"
+    processes = []
+    try:
+        for port, text in lines.items():
+            config = scratch / f"{port}.conf"
+            config.write_text(f"bind 127.0.0.1\nport {port}\ndbfilename {port}.rdb\n{text}\n")
+            mode = ["--sentinel"] if port in sentinels else []
+            processes.append(subprocess.Popen(["redis-server", str(config), *mode], cwd=scratch, stdout=subprocess.DEVNULL))
+        # A Sentinel asks its master for replicas every 10 s.
+        time.sleep(12)
+        run(f"audit redis://127.0.0.1:{sentinels[0]} --seeds 1 --no-files --save servers.json")
+    finally:
+        for process in processes:
+            process.terminate()
+            process.wait()
+    write("servers-audit.json", json.dumps(printed("audit servers.json --seeds 2 --no-files")) + "\n")
+
+
 FOLDER.mkdir()
 shutil.copy(TESTDATA / "recordings" / RECORDING, FOLDER / "recording.json")
 shutil.copy(TESTDATA / "histories/stale-read.edn", FOLDER / "history.edn")
@@ -260,3 +293,5 @@ with tempfile.TemporaryDirectory() as scratch:
         record_outputs(commands, Path(scratch))
     if "untranslated" in commands:
         record_translation()
+    if "--save" in commands.get("audit", {}):
+        record_servers(Path(scratch))
