@@ -1,6 +1,9 @@
 # Shared by the checks: their headings, and the installation of their tools.
 tools=${PARTITURA_TOOLS:-$(realpath "$(dirname "${BASH_SOURCE[0]}")/..")/target/tools}
 
+# With the same features, the checks share their builds.
+test_features=scenarios/tls,scenarios/schema-tests
+
 # Prints a heading with the elapsed time, and the user and system time of all commands that have ended.
 step() {
     local file
@@ -42,11 +45,33 @@ audited_servers() {
     from_debian libssl-dev pkg-config openssl redis-server etcd-server etcd-client libzookeeper-java default-jre-headless
 }
 
-# The release build of the tests, with overflow checks. Libraries are not optimized unless Cargo.toml
+# The release build of tests, with overflow checks. Libraries are not optimized unless Cargo.toml
 # names them: those of the tests would take minutes.
-optimized_tests() {
+optimized() {
     CARGO_PROFILE_RELEASE_OVERFLOW_CHECKS=true cargo --config 'profile.release.package."*".opt-level=0' \
-        test --release -p scenarios -p partitura-tokio --features scenarios/tls --test it --test first --test plain --test servers "$@"
+        test --release -p scenarios -p partitura-tokio --features "$test_features" "$@"
+}
+
+optimized_tests() {
+    optimized --test it --test first --test plain --test servers "$@"
+}
+
+# Lets the tests of a command print their times.
+timed() {
+    local host
+    host=$(rustc --print host-tuple | tr a-z- A-Z_)
+    local -x "CARGO_TARGET_${host}_RUNNER=$PWD/.ci/timed"
+    "$@"
+}
+
+api_documentation() {
+    RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --quiet
+}
+
+# In their folder, the configuration adds `--cfg tokio_unstable`.
+example_tests() {
+    local target=${CARGO_TARGET_DIR:-$PWD/target}
+    (cd scenarios/examples && CARGO_TARGET_DIR=$target CARGO_PROFILE_DEV_DEBUG=false cargo test --quiet --locked --tests --workspace --exclude speed)
 }
 
 # A checksum of the files that Git has or would add below these paths.

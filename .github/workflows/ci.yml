@@ -1,5 +1,5 @@
 name: ci
-on: [push, pull_request]
+on: [push, pull_request, workflow_call]
 permissions:
   contents: read
 jobs:
@@ -7,9 +7,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [readme, lints, users, optimized]
+        part: [readme, lints, users, optimized, thorough]
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     env:
       # Each compiler has new lints, and other counts of instructions. `main-job` builds with the newest one.
       RUSTUP_TOOLCHAIN: "1.95.0"

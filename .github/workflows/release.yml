@@ -21,8 +21,11 @@ jobs:
       - name: The tag names the version of Cargo.toml
         if: github.ref_type == 'tag'
         run: grep -Fx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
-  archive:
+  checks:
     needs: tag
+    uses: ./.github/workflows/ci.yml
+  archive:
+    needs: checks
     strategy:
       fail-fast: false
       matrix:

@@ -37,7 +37,7 @@ fn rejoin(seed: u64, mutant: Option<Mutant>) -> InvariantResult {
 
 #[test]
 #[cfg_attr(debug_assertions, ignore = "many seeds: cargo test --release")]
-fn rejoining_server_does_not_disrupt_unless_pre_vote_increases_terms() {
+fn sampled_rejoining_server_does_not_disrupt_unless_pre_vote_increases_terms() {
     let of = |mutant| (0..120).map(move |seed| rejoin(seed, mutant));
     for (seed, result) in of(None).enumerate() {
         let status = result.status();

@@ -20,13 +20,13 @@ fn check<P: Compiled>(seeds: u64, spec: impl Fn(u64, Option<Mutant>) -> Spec<P::
 
 #[test]
 #[cfg_attr(debug_assertions, ignore = "many seeds: cargo test --release")]
-fn invariants_of_raft_are_checked_at_every_step_they_read() {
+fn sampled_invariants_of_raft_are_checked_at_every_step_they_read() {
     check::<Raft>(9, |seed, mutant| setup::chaos_spec(seed, &setup::ChaosSetup::of(seed), mutant));
 }
 
 #[test]
 #[cfg_attr(debug_assertions, ignore = "many seeds: cargo test --release")]
-fn invariants_of_atomic_commit_are_checked_at_every_step_they_read() {
+fn sampled_invariants_of_atomic_commit_are_checked_at_every_step_they_read() {
     use commit_setup::{ChaosSetup, chaos_spec};
     check::<TwoPhaseCommit>(6, |seed, mutant| chaos_spec(seed, &ChaosSetup::two(seed), mutant));
     check::<ThreePhaseCommit>(6, |seed, mutant| chaos_spec(seed, &ChaosSetup::three(seed), mutant));

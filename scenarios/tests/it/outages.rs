@@ -210,13 +210,13 @@ fn each_outage_of_the_catalog_shrinks_with_each_setting_that_it_names() {
 fn seeds() -> Range<u64> {
     let number = |name: &str, usual: u64| std::env::var(name).map_or(usual, |n| n.parse().unwrap());
     let first = number("PARTITURA_FIRST_SEED", 0);
-    first..first + number("PARTITURA_SEEDS", 8)
+    first..first + number("PARTITURA_SEEDS", crate::selection::sample(8, 200))
 }
 
 /// Another setting changes the whole run, and so the number of outages: only the mean length of a
 /// part can be compared. A setting that cannot be halved is not proved.
 #[test]
-fn waits_under_random_faults_shrink_if_their_settings_are_halved() {
+fn sampled_waits_under_random_faults_shrink_if_their_settings_are_halved() {
     let mut all_named = 0.0;
     let mut all_proved = 0.0;
     for scenario in CHAOS.into_iter().chain(FURTHER_CHAOS) {

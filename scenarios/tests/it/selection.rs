@@ -29,6 +29,16 @@ pub(crate) fn is_rewriting() -> bool {
     std::env::var("REWRITE").is_ok()
 }
 
+/// The size of a statistical test: `thorough` with `PARTITURA_THOROUGH=1`. The name of such a test
+/// begins with `sampled_`, by which `.ci/run thorough` finds it.
+#[expect(clippy::disallowed_methods, reason = "a switch for the person who runs the tests")]
+pub(crate) fn sample<T>(usual: T, thorough: T) -> T {
+    let thread = std::thread::current();
+    let test = thread.name().unwrap_or_default();
+    assert!(test.contains("::sampled_"), "`{test}` would never run with its whole sample");
+    if std::env::var("PARTITURA_THOROUGH").is_ok() { thorough } else { usual }
+}
+
 /// The selected protocols.
 pub(crate) fn protocols() -> impl Iterator<Item = &'static Entry> {
     // The catalog starts no programs; `node.rs` tests the protocol that does.
