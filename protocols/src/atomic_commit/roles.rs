@@ -40,7 +40,7 @@ pub struct CoordinatorSettings {
 #[schemars(rename = "CommitParticipantSettings")]
 pub struct ParticipantSettings {
     /// Keys with their initial values. A key is stored by the participants that list it here, or by
-    /// all participants if none does. No value may be negative.
+    /// all participants if none does.
     pub accounts: Accounts,
 }
 
@@ -142,13 +142,6 @@ pub(super) fn check(node_list: &NodeList<CommitRole>, durables: &[Log]) -> Resul
         if !is_participant && *durable != Log::default() {
             let what = "only participants can have an initial store";
             return Err(SetupError::new(SetupPart::Disk(id), what));
-        }
-        // The check of linearizability assumes that no account begins overdrawn.
-        if let CommitRole::Participant(settings) = &node_spec.role
-            && let Some((account, _)) = settings.accounts.iter().find(|(_, balance)| **balance < 0)
-        {
-            let what = format!("`{account}` begins below 0; write a negative value in a step");
-            return Err(SetupError::new(SetupPart::Role(id), what));
         }
         let CommitRole::Client(settings) = &node_spec.role else { continue };
         check_name(id, ("contact", settings.contact.as_deref()), &coordinators)?;

@@ -1,5 +1,5 @@
 //! Loads the files that a user names. Those of format 1 are converted in memory, and the command
-//! ends with one note about all of them.
+//! ends with one note about all of them, and with their warnings.
 
 #![expect(clippy::disallowed_types, reason = "the list of files is no state of a run")]
 
@@ -10,6 +10,7 @@ use partitura::check::{is_path, read_at_most};
 use partitura::document::{Problem, was_read};
 use partitura::failure::{BYTES_MAX, Failure, replay};
 use partitura::file::is_outdated;
+use partitura::run::Prepared;
 use partitura::sweep::Workers;
 use reports::program::PROGRAM;
 use reports::sweep::Replayed;
@@ -21,6 +22,8 @@ use crate::scenario::Scenario;
 thread_local! {
     /// The files of format 1 that the current command has read.
     static OUTDATED: RefCell<BTreeSet<String>> = const { RefCell::new(BTreeSet::new()) };
+    /// The warnings about its scenarios. Systems and variants share most of them.
+    static WARNINGS: RefCell<BTreeSet<String>> = const { RefCell::new(BTreeSet::new()) };
 }
 
 /// Loads `NAME`, `NAME@VARIANT`, or a file.
@@ -84,8 +87,19 @@ pub(super) fn note_outdated(file: &str) {
     OUTDATED.with_borrow_mut(|files| files.insert(file.to_owned()));
 }
 
-/// The note about the files since the last call; empty if all had the current format.
+/// Records the warnings about a system that the command runs.
+pub(super) fn note_warnings(prepared: &Prepared) {
+    let lines = prepared.warnings.iter().map(|warning| format!("warning: {warning}\n"));
+    WARNINGS.with_borrow_mut(|warnings| warnings.extend(lines));
+}
+
+/// The warnings and the note about the files since the last call.
 pub(super) fn take_note() -> String {
+    WARNINGS.take().into_iter().chain([take_outdated()]).collect()
+}
+
+/// Empty if all files had the current format.
+fn take_outdated() -> String {
     let files: Vec<String> = OUTDATED.take().iter().map(|file| quoted(file)).collect();
     let command = format!("`{PROGRAM} upgrade {}`", files.join(" "));
     match files.as_slice() {

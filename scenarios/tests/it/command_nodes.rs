@@ -47,14 +47,21 @@ fn a_selector_without_a_node_has_no_effect() {
 }
 
 #[test]
-fn an_unknown_name_a_client_and_a_group_are_refused() {
-    assert_result(&with_command(&json!("add c1"), &json!({})), "s.json", 2, "`c1` is a client");
-    assert_result(&with_command(&json!("remove n4"), &json!({})), "s.json", 2, "`n4`");
-    assert_result(&with_command(&json!("remove server"), &json!({})), "s.json", 2, "several nodes");
+fn an_unknown_name_a_client_and_a_group_get_a_warning() {
+    for (command, warning) in
+        [("add c1", "`c1` is a client"), ("remove n4", "`n4`"), ("remove server", "several nodes")]
+    {
+        let folder = with_command(&json!(command), &json!({}));
+        for words in ["s.json --no-files", "sweep s.json --seeds 2 --no-files"] {
+            let (code, _, notes) = folder.texts(words);
+            assert_eq!(code, 0, "{command}: {notes}");
+            assert!(notes.contains("warning: s.json:1:") && notes.contains(warning), "{notes}");
+        }
+    }
 }
 
 #[test]
-fn each_protocol_refuses_an_unknown_node() {
+fn each_protocol_warns_of_an_unknown_node() {
     let folder = Folder::new("command-nodes-protocols");
     for (scenario, command) in [
         ("raft-multi-group-sharded-kv", r#"{"group":"g1","ask":{"remove":{"server":"nowhere"}}}"#),

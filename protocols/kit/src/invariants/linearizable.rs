@@ -35,6 +35,7 @@ pub struct LinearizableHistory {
     initial: Vec<(NodeId, Operation, Answer)>,
     /// The servers that store a key at the start, unless all do.
     replicas: BTreeMap<Key, Vec<NodeId>>,
+    allows_initial_debts: bool,
     answered: u64,
     is_undecided: bool,
     /// The completion of the operation that no order explains.
@@ -50,6 +51,7 @@ impl LinearizableHistory {
             refusals,
             initial: Vec::new(),
             replicas: BTreeMap::new(),
+            allows_initial_debts: false,
             answered: 0,
             is_undecided: false,
             unexplained: None,
@@ -60,6 +62,11 @@ impl LinearizableHistory {
     /// Names the servers that store `key` at the start. Without this call, all servers do.
     pub fn set_replicas(&mut self, key: Key, servers: Vec<NodeId>) {
         self.replicas.insert(key, servers);
+    }
+
+    /// Lets the accounts of [`Model::Bank`] begin below 0.
+    pub const fn allow_initial_debts(&mut self) {
+        self.allows_initial_debts = true;
     }
 
     /// Checks the history of a run. `guess` is that history with outcomes in place of unknown ones:
@@ -120,6 +127,9 @@ impl LinearizableHistory {
     }
 
     fn add_initial(&self, history: &mut ClientHistory) {
+        if self.allows_initial_debts {
+            history.allow_initial_debts();
+        }
         for (node, write, answer) in &self.initial {
             let (key, call) = call(history, write);
             history.push(u64::from(node.number()), key, call, (0, 0, *answer));

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 
 use history_checkers::Model;
 use sim_engine::{
-    Delivery, End, Ended, Ending, EventId, History, Invariant, Key, Look, Meaning, Operation,
-    OperationRecord, Reads, Reply, Violation,
+    Delivery, End, Ended, Ending, EventId, History, Invariant, Key, Look, Meaning, Moment, NodeId,
+    Operation, OperationRecord, Reads, Reply, Violation,
 };
 
 use super::decisions::decision;
-use super::final_log;
 use super::suspicions::{Suspicions, UNBOUND_VOTE};
+use super::{final_log, participant};
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::Config;
 use crate::atomic_commit::state::{Decision, Txn};
@@ -25,6 +25,8 @@ pub struct LinearizableTransactions {
     check: LinearizableHistory,
     decisions: Vec<(Txn, Decision, EventId)>,
     suspicions: Suspicions,
+    /// The nodes that have started.
+    started: Vec<NodeId>,
     /// The search has given up, but only because of the transactions of a known limit.
     is_suspended: bool,
 }
@@ -35,6 +37,7 @@ impl Default for LinearizableTransactions {
             check: LinearizableHistory::new(Model::Bank, &[]),
             decisions: Vec::new(),
             suspicions: Suspicions::default(),
+            started: Vec::new(),
             is_suspended: false,
         }
     }
@@ -63,6 +66,16 @@ fn keys(operation: Operation) -> impl Iterator<Item = Key> {
 }
 
 impl LinearizableTransactions {
+    /// The role and the initial disk of a participant can give an account a negative balance.
+    fn note_first_start(&mut self, look: &Look<'_, CommitNode>) {
+        self.started.push(look.node);
+        let Some(participant) = participant(look.memory(look.node)) else { return };
+        let stored = look.durable(look.node).store.values();
+        if participant.accounts.values().chain(stored).any(|balance| *balance < 0) {
+            self.check.allow_initial_debts();
+        }
+    }
+
     /// The last event at which a node made this decision, by transaction.
     fn last(&self, wanted: Decision) -> BTreeMap<Txn, EventId> {
         let decisions = self.decisions.iter().filter(|(_, decision, _)| *decision == wanted);
@@ -141,7 +154,7 @@ impl Invariant<CommitNode> for LinearizableTransactions {
     }
 
     fn reads(&self, config: &Config) -> Reads {
-        Reads::FACTS.and(Suspicions::reads(config))
+        Reads::FACTS.and(Reads::INCARNATIONS).and(Suspicions::reads(config))
     }
 
     fn reads_deliveries(&self) -> bool {
@@ -153,6 +166,9 @@ impl Invariant<CommitNode> for LinearizableTransactions {
     }
 
     fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
+        if look.moment == Moment::Boot && !self.started.contains(&look.node) {
+            self.note_first_start(look);
+        }
         self.suspicions.note_step(look);
         for (event, fact) in look.facts() {
             self.decisions.extend(decision(fact).map(|(txn, decision)| (txn, decision, event)));

@@ -13,25 +13,31 @@ const PHRASES: [(&str, &str); 3] =
     [("a follower", "a·follower"), ("the leader", "the·leader"), ("that node", "that·node")];
 
 /// Returns the command of a step. Its selectors stay in it until the step is executed.
-pub(super) fn command<A: Admin>(file: &AdminFile, names: &Names<'_>) -> Found<A> {
+///
+/// A name that stands for no single server is only a warning: stored files have such commands, and
+/// the server that receives one refuses it.
+pub(super) fn command<A: Admin>(
+    file: &AdminFile,
+    names: &Names<'_>,
+    warnings: &mut Vec<Complaint>,
+) -> Found<A> {
     let mut command: A = match with_phrases(file) {
         Some(command) => command,
         None => typed(&file.value, &file.path)?,
     };
-    let mut result = Ok(());
     command.rename_nodes(&mut |name| {
         // Captions write a bound name in braces.
         if let Some(inner) = name.strip_prefix('{').and_then(|rest| rest.strip_suffix('}')) {
             *name = inner.to_owned();
         }
-        if is_meant_to_be_unknown(name, file, names) {
-            // The engine then sends it as it is.
-            *name = format!("\"{name}\"");
-        } else if result.is_ok() {
-            result = check_node(name, file, names);
+        let Err(complaint) = check_node(name, file, names) else { return };
+        if !names.expects_reply_to(name) {
+            warnings.push(complaint);
         }
+        // The engine then sends it as it is.
+        *name = format!("\"{name}\"");
     });
-    result.map(|()| command)
+    Ok(command)
 }
 
 /// The command of a text with such selectors; `None` unless all of them stand for nodes.
@@ -53,11 +59,6 @@ fn with_phrases<A: Admin>(file: &AdminFile) -> Option<A> {
         }
     });
     (left == 0).then_some(command)
-}
-
-/// True if the scenario is about what a server says to this unknown name.
-fn is_meant_to_be_unknown(name: &str, file: &AdminFile, names: &Names<'_>) -> bool {
-    names.expects_reply_to(name) && names.selector(name, &file.bound, &file.path).is_err()
 }
 
 /// Checks that a name or a selector can stand for one server.

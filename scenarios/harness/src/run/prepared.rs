@@ -50,6 +50,9 @@ pub struct Prepared {
     /// What random settings may violate.
     #[doc(hidden)]
     pub exemptions: Vec<Exemption>,
+    /// Likely mistakes that do not keep the scenario from running.
+    #[doc(hidden)]
+    pub warnings: Vec<Problem>,
     pub(crate) has_clients: bool,
     /// The expected replies, final states and measurements.
     pub(crate) incident: Incident,
@@ -110,15 +113,10 @@ pub fn prepare(
         let incident = Incident::new(expect, &path, &draft)?;
         Ok((built, expectation, incident, topology))
     };
-    let (
-        Built {
-            runner, subtitle, subjects, lesson, exemptions, has_clients, logs, invariants, ..
-        },
-        expectation,
-        incident,
-        topology,
-    ) = complete()
+    let (built, expectation, incident, topology) = complete()
         .map_err(|complaint: Complaint| scenario.problem_in(index, complaint, &refusal))?;
+    let Built { runner, subtitle, subjects, lesson, exemptions, has_clients, logs, .. } = built;
+    let warnings = built.warnings.into_iter().map(|warning| scenario.document.problem(warning));
     Ok(Prepared {
         scenario: scenario.label(),
         system: system.to_owned(),
@@ -128,7 +126,8 @@ pub fn prepare(
         subtitle,
         mutant: mutant.map(|(mutant, _)| mutant),
         expectation,
-        invariants: invariants.unwrap_or(entry.invariants),
+        warnings: warnings.collect(),
+        invariants: built.invariants.unwrap_or(entry.invariants),
         refusals: entry.refusals,
         topology,
         facts: entry.facts,

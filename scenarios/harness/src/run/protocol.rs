@@ -260,6 +260,7 @@ pub struct Built {
     pub(super) lesson: super::lesson::Lesson,
     pub(crate) exemptions: Vec<Exemption>,
     pub(crate) has_clients: bool,
+    pub(crate) warnings: Vec<Complaint>,
     /// Present if the servers are external programs.
     pub logs: Option<Logs>,
     /// Those of the protocol that its runs report, if that depends on the settings.

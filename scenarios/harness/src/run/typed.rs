@@ -72,8 +72,9 @@ pub fn build_with<P: Protocol + 'static>(
     add_node_steps(file, &lines, &mut node_list);
     let spellings = steps.iter().filter_map(|it| spelling::<<P::Node as Node>::Admin>(it, &names));
     let spellings = spellings.collect();
-    let steps =
-        steps.into_iter().map(|step| administered(step, &names)).collect::<Result<_, _>>()?;
+    let mut warnings = Vec::new();
+    let steps = steps.into_iter().map(|step| administered(step, &names, &mut warnings));
+    let steps = steps.collect::<Result<_, _>>()?;
     let subtitle = super::subtitle::subtitle::<P>(draft, &config, &node_list);
     let faults = file.chaos.iter().flat_map(|chaos| &chaos.kinds).map(String::as_str);
     let exemptions = P::exemptions(&config, &faults.collect::<Vec<_>>());
@@ -109,6 +110,7 @@ pub fn build_with<P: Protocol + 'static>(
         lesson,
         exemptions,
         has_clients,
+        warnings,
         logs: None,
         invariants: None,
     })
@@ -374,15 +376,19 @@ fn complaint(misfit: &SetupError, draft: &Draft<'_>) -> Complaint {
 fn spelling<A: Admin>(step: &Step<AdminFile>, names: &Names<'_>) -> Option<Spelling> {
     let Action::Admin { command: file, .. } = &step.action else { return None };
     let text = file.value.as_str()?;
-    let command: A = command_nodes::command(file, names).ok()?;
+    let command: A = command_nodes::command(file, names, &mut Vec::new()).ok()?;
     Some(Spelling::new(command, text, &names.node_list))
 }
 
 /// Types the command of an administrator in a step.
-fn administered<A: Admin>(step: Step<AdminFile>, names: &Names<'_>) -> Result<Step<A>, Complaint> {
+fn administered<A: Admin>(
+    step: Step<AdminFile>,
+    names: &Names<'_>,
+    warnings: &mut Vec<Complaint>,
+) -> Result<Step<A>, Complaint> {
     let action = match step.action {
         Action::Admin { nodes, command } => {
-            Action::Admin { nodes, command: command_nodes::command(&command, names)? }
+            Action::Admin { nodes, command: command_nodes::command(&command, names, warnings)? }
         }
         Action::Fault(fault) => Action::Fault(fault),
         Action::Client { client, operation } => Action::Client { client, operation },

@@ -23,7 +23,7 @@ use crate::cli::commands::sweep_report::write_report;
 use crate::cli::mishaps::Mishaps;
 use crate::cli::ranges::{SeedRange, Shard, budget};
 use crate::cli::records::{self, Records};
-use crate::cli::{command, files, folder, interrupt, unjudged};
+use crate::cli::{command, files, folder, input, interrupt, unjudged};
 use crate::scenario::Scenario;
 use reports::sweep::FailureRows;
 
@@ -139,6 +139,7 @@ impl Plan<'_> {
         let mut replayed = self.replayed.to_vec();
         let extent = if is_whole { Extent::Whole } else { Extent::Shard };
         for ((sweep, _), summary) in sweeps.iter().zip(&mut summaries) {
+            input::note_warnings(&sweep.prepare()?);
             sweep.judge(summary, &(self.seeds.from..self.seeds.to), extent, &workers)?;
             summary.file = Some(sweep.scenario.argument())
                 .filter(|it| *it != summary.scenario)

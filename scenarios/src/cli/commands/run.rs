@@ -67,6 +67,7 @@ pub(super) fn answer_for(
     let mut notes = notes + &advice(scenario, &runs.reports, arguments, has_texts);
     notes.extend(runs.columns.iter().map(Column::note));
     for (system, report) in runs.systems.iter().zip(&runs.reports) {
+        input::note_warnings(&system.prepared);
         notes += &on_long_run(system, report);
         // Random settings draw their own faults and limits.
         if !arguments.randomize {

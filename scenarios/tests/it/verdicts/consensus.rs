@@ -219,7 +219,10 @@ fn a_race_that_no_eligible_candidate_can_win_is_named() {
 }
 
 #[test]
-fn an_account_that_begins_overdrawn_is_refused() {
-    let words = "txn2-chaos --set nodes.3.role.participant.accounts.fay=-1";
-    assert_result(&Folder::new("verdicts-consensus"), words, 2, "`fay` begins below 0");
+fn an_account_can_begin_overdrawn() {
+    let folder = Folder::new("verdicts-consensus");
+    for debt in ["role.participant.accounts.fay=-7", r#"durable={"store":{"fay":-7}}"#] {
+        let words = format!("sweep txn2-chaos --seeds 20 --set nodes.3.{debt}");
+        assert_result(&folder, &words, 0, "txn2-chaos");
+    }
 }

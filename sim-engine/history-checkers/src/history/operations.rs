@@ -156,6 +156,7 @@ pub struct ClientHistory {
     call_names: BTreeMap<Call, &'static str>,
     initial: ValueId,
     allows_overdrafts: bool,
+    allows_initial_debts: bool,
 }
 
 impl PartialEq for ClientHistory {
@@ -168,6 +169,7 @@ impl PartialEq for ClientHistory {
             && self.call_names == other.call_names
             && self.initial == other.initial
             && self.allows_overdrafts == other.allows_overdrafts
+            && self.allows_initial_debts == other.allows_initial_debts
     }
 }
 
@@ -183,6 +185,7 @@ impl Default for ClientHistory {
             call_names: BTreeMap::new(),
             initial: ValueId::NIL,
             allows_overdrafts: false,
+            allows_initial_debts: false,
         }
     }
 }
@@ -219,6 +222,16 @@ impl ClientHistory {
     /// Lets the balances of a bank be negative. A transfer then needs no funds.
     pub const fn allow_overdrafts(&mut self) {
         self.allows_overdrafts = true;
+    }
+
+    /// Lets the accounts of a bank begin below 0. A transfer still needs its funds.
+    pub const fn allow_initial_debts(&mut self) {
+        self.allows_initial_debts = true;
+    }
+
+    /// The lower bound of an initial balance that the history does not state.
+    pub(crate) const fn initial_balance_min(&self) -> i64 {
+        if self.allows_overdrafts || self.allows_initial_debts { i64::MIN } else { 0 }
     }
 
     /// True if the balances of a bank can be negative.

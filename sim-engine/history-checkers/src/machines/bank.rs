@@ -16,6 +16,7 @@ pub(crate) struct Accounts {
     amounts: BTreeMap<ValueId, i64>,
     /// The initial balance of each account, or a map of them; nil if they are unknown.
     initial: ValueId,
+    initial_min: i64,
     allows_overdrafts: bool,
 }
 
@@ -81,6 +82,7 @@ impl Accounts {
             balances: BTreeMap::new(),
             amounts: BTreeMap::new(),
             initial: history.initial(),
+            initial_min: history.initial_balance_min(),
             allows_overdrafts: history.allows_overdrafts(),
         };
         if accounts.initial != ValueId::NIL {
@@ -218,8 +220,7 @@ impl Accounts {
 
 impl Rules for Accounts {
     fn initial(&self) -> Vec<i64> {
-        let least = if self.allows_overdrafts { i64::MIN } else { 0 };
-        let mut numbers = [0, 0, least, i64::MAX].repeat(self.indices.len());
+        let mut numbers = [0, 0, self.initial_min, i64::MAX].repeat(self.indices.len());
         let each =
             if self.initial == ValueId::NIL { None } else { self.amounts.get(&self.initial) };
         let listed = self.balances.get(&self.initial);

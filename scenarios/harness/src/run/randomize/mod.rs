@@ -127,7 +127,12 @@ fn draw(request: Request<'_>, strict: Option<&'static Strict>) -> Result<Randomi
         draw.all();
         // The protocol can tell its recovery time only from settings that it has read.
         let drawn = scenario.clone().with_values(&draw.changes)?;
-        let no_progress = draw.recovery(&drawn, &prepare(&drawn, system, mutant)?);
+        let preliminary = prepare(&drawn, system, mutant)?;
+        // Fewer servers can leave a command without its node.
+        if let Some(warning) = preliminary.warnings.get(own.warnings.len()) {
+            return Err(warning.clone());
+        }
+        let no_progress = draw.recovery(&drawn, &preliminary);
         draw.check_slowness()?;
         let changes = std::mem::take(&mut draw.changes);
         let scenario = scenario.clone().with_values(&changes)?;
