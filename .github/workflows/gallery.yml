@@ -16,9 +16,9 @@ jobs:
       - uses: actions/checkout@v7
       - run: rustup toolchain install stable --profile minimal
       - run: cargo build --release --locked
-      - run: target/release/partitura gallery site
-      - name: The site has at most 60 MB
-        run: find site -type f -printf '%s\n' | awk '{ bytes += $1 } END { print bytes; exit bytes > 60000000 }'
+      - run: target/release/partitura gallery site --both-languages
+      - name: The site has at most 120 MB in its two languages
+        run: find site -type f -printf '%s\n' | awk '{ bytes += $1 } END { print bytes; exit bytes > 120000000 }'
       - uses: actions/upload-pages-artifact@v5
         with:
           path: site

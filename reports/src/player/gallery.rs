@@ -84,6 +84,24 @@ pub fn player_path(lesson: &str, system: &str) -> String {
     format!("{lesson}/{system}/report.html")
 }
 
+/// The figure of a lesson within a text, under its title. On a phone it scrolls sideways.
+pub fn figure_in_text(exhibit: &Exhibit, description: &str) -> String {
+    let title = escaped(&exhibit.title);
+    let description = if description.is_empty() { title.clone() } else { escaped(description) };
+    let picture = escaped(&format!("{}/{}", exhibit.name, exhibit.picture));
+    let players = if let [system] = &exhibit.systems[..] {
+        let path = escaped(&player_path(&exhibit.name, system));
+        format!("<a href=\"{path}\">{}</a>", translated("Open in the player"))
+    } else {
+        players(exhibit)
+    };
+    format!(
+        "<figure>\n<figcaption><b>{title}</b>\n<span>{players}</span></figcaption>\n\
+         <div class=\"wide\"><a href=\"{picture}\">\
+         <img src=\"{picture}\" alt=\"{description}\"></a></div>\n</figure>\n"
+    )
+}
+
 /// The picture of a scenario, and a folded one for each of its variants.
 fn card(scenario: &Exhibit, variants: &[&Exhibit]) -> String {
     let mut card = format!("<article>\n<h3>{}</h3>\n{}", escaped(&scenario.title), body(scenario));

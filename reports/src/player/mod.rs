@@ -21,7 +21,7 @@ pub use gallery::{Exhibit, gallery};
 pub use sweep::{ShownFailure, SweepPictures, sweep_page};
 #[doc(hidden)]
 pub use {
-    gallery::player_path,
+    gallery::{figure_in_text, player_path},
     page::page,
     questions::asked,
     shared::{Link, Place, course_player, gallery_player},

@@ -36,6 +36,14 @@ pub struct Link {
     pub title: String,
 }
 
+impl Link {
+    /// The link with the same text to a page in the folder that this one leads to.
+    #[must_use]
+    pub fn join(&self, page: &str) -> Self {
+        Self { path: format!("{}{page}", self.path), title: self.title.clone() }
+    }
+}
+
 /// The place of a lesson in a course.
 #[derive(Clone, Debug, Default)]
 pub struct Place {
@@ -45,14 +53,19 @@ pub struct Place {
     pub chapter: Option<Link>,
     /// The player of the lesson after it.
     pub next: Option<Link>,
+    /// The same player in the other language.
+    pub twin: Option<Link>,
 }
 
 impl Place {
     fn html(&self) -> String {
         let mut links = String::new();
-        for (class, link) in
-            [("previous", &self.previous), ("chapter", &self.chapter), ("next", &self.next)]
-        {
+        for (class, link) in [
+            ("twin", &self.twin),
+            ("previous", &self.previous),
+            ("chapter", &self.chapter),
+            ("next", &self.next),
+        ] {
             if let Some(Link { path, title }) = link {
                 let [path, title] = [path, title].map(|text| escaped(text));
                 let _ = write!(links, "<a class=\"{class}\" href=\"../../{path}\">{title}</a>");

@@ -9,8 +9,12 @@ use crate::lang;
 
 const INDEX: &str = "index.html";
 const SEARCH_FILE: &str = "search.js";
-const TITLE: &str = "Partitura course";
-const ABOUT: &str = "Each chapter has a text, figures, and players that step through their runs.";
+const TITLE: &str = "A course in distributed systems";
+const ABOUT: [&str; 3] = [
+    "This course explains how servers keep data correct while machines crash and networks fail.",
+    "It is written for programmers who are new to the subject.",
+    "Each figure is a run of the simulator Partitura, which you can step through and change.",
+];
 const SCRIPT: &str = include_str!("../../web/gallery.js");
 const RANKING: &str = include_str!("../../web/search.js");
 
@@ -19,12 +23,16 @@ const RANKING: &str = include_str!("../../web/search.js");
 pub struct Site {
     /// Replaces the usual name of the site.
     pub title: Option<String>,
-    /// HTML that replaces the usual sentence above the chapters.
+    /// HTML that replaces the usual sentences above the chapters.
     pub introduction: Option<String>,
     /// The chapters, in order.
     pub chapters: Vec<Chapter>,
     /// `SearchIndex` of `web/site.d.ts`, as JSON. Without it, the site has no search.
     pub search: Option<String>,
+    /// A page that is listed after the chapters.
+    pub glossary: Option<Chapter>,
+    /// The root of the same site in the other language, and the name of that language.
+    pub twin: Option<Link>,
 }
 
 /// A page with a text, and then the figures of its lessons.
@@ -59,7 +67,7 @@ impl Site {
     /// The paths and texts of all pages, and of the files that the players share.
     pub fn files(&self) -> Vec<(String, String)> {
         let mut files = vec![(INDEX.to_owned(), self.index())];
-        for chapter in &self.chapters {
+        for chapter in self.pages() {
             files.push((chapter.file(), self.page_of(chapter)));
         }
         files.extend(shared::files());
@@ -70,18 +78,24 @@ impl Site {
         files
     }
 
+    fn pages(&self) -> impl Iterator<Item = &Chapter> {
+        self.chapters.iter().chain(&self.glossary)
+    }
+
     fn title(&self) -> String {
         self.title.clone().unwrap_or_else(|| lang::translate(TITLE).into_owned())
     }
 
     fn index(&self) -> String {
         let heading = escaped(&self.title());
-        let about = format!("<p>{}</p>\n", translated(ABOUT));
-        let introduction = self.introduction.as_ref().unwrap_or(&about);
+        let introduction = self.introduction.clone().unwrap_or_else(|| self.about());
+        let glossary = self.glossary.as_ref().map(Chapter::link).unwrap_or_default();
+        let twin = self.twin_of(INDEX);
         let form = self.search_form();
         let count = escaped(&lang::template("Scenarios found: {0}"));
         let mut body = format!(
-            "<header>\n<h1>{heading}</h1>\n<section class=\"text\">\n{introduction}</section>\n\
+            "<header class=\"front\">\n<div class=\"above\">\n{glossary}{twin}</div>\n\
+             <h1>{heading}</h1>\n<section class=\"text\">\n{introduction}</section>\n\
              {form}</header>\n<main>\n\
              <p id=\"count\" role=\"status\" data-text=\"{count}\"></p>\n<ul id=\"found\" hidden>\n"
         );
@@ -96,16 +110,39 @@ impl Site {
         with_script(self.title(), &body)
     }
 
+    /// What the course is, and where to start.
+    fn about(&self) -> String {
+        let space = if lang::current().is_some() { "" } else { " " };
+        let mut html = format!("<p>{}</p>\n", ABOUT.map(translated).join(space));
+        if let Some(first) = self.chapters.first() {
+            let start = translated("Start here");
+            let _ = writeln!(html, "<p class=\"start\">{start} → {}</p>", first.link());
+        }
+        html
+    }
+
+    /// The link to a page in the other language; empty if the site has only one.
+    fn twin_of(&self, file: &str) -> String {
+        let twin = self.twin.as_ref().map(|root| root.join(file));
+        twin.map(|twin| link_with(" class=\"twin\"", &twin)).unwrap_or_default()
+    }
+
     fn page_of(&self, chapter: &Chapter) -> String {
         let site = escaped(&self.title());
         let form = self.search_form();
         let content = chapter.html();
         let label = translated("Chapters");
-        let links: String = self.chapters.iter().map(Chapter::link).collect();
+        let twin = self.twin_of(&chapter.file());
+        let mut links = String::new();
+        for other in self.pages() {
+            let mark = if other.name == chapter.name { " aria-current=\"page\"" } else { "" };
+            links += &link_with(mark, &Link { path: other.file(), title: other.title.clone() });
+        }
         let body = format!(
-            "<header class=\"above\">\n<a href=\"{INDEX}\">{site}</a>\n{form}</header>\n\
-             <main>\n{content}</main>\n\
-             <footer><nav aria-label=\"{label}\">\n{links}</nav></footer>\n"
+            "<header class=\"above\">\n<a href=\"{INDEX}\">{site}</a>\n\
+             <a href=\"#_chapters\">{label}</a>\n{twin}{form}</header>\n\
+             <div class=\"book\">\n<main>\n{content}</main>\n\
+             <nav id=\"_chapters\" aria-label=\"{label}\">\n{links}</nav>\n</div>\n"
         );
         with_script(chapter.title.clone(), &body)
     }
@@ -155,6 +192,9 @@ impl Chapter {
                 card,
                 "<a href=\"{file}\"><img src=\"{picture}\" alt=\"{title}\" loading=\"lazy\"></a>"
             );
+        } else {
+            let titles: Vec<String> = self.sections.iter().map(|it| escaped(&it.title)).collect();
+            let _ = writeln!(card, "<p>{}</p>", titles.join(" · "));
         }
         card + "</article>\n"
     }
@@ -218,8 +258,12 @@ impl Chapter {
     }
 }
 
-fn link(Link { path, title }: &Link) -> String {
-    format!("<a href=\"{}\">{}</a>\n", escaped(path), escaped(title))
+fn link(target: &Link) -> String {
+    link_with("", target)
+}
+
+fn link_with(attributes: &str, Link { path, title }: &Link) -> String {
+    format!("<a{attributes} href=\"{}\">{}</a>\n", escaped(path), escaped(title))
 }
 
 /// An exhibit with its chapter.

@@ -17,6 +17,7 @@ const TYPES = { ".html": "text/html", ".css": "text/css", ".js": "text/javascrip
 
 partitura("gallery", "en", "--family", "raft");
 partitura("gallery", "zh", "--family", "zab", "--lang", "zh");
+partitura("gallery", "both", "--family", "cap", "--both-languages");
 
 const fileOf = (address) => join(folder, decodeURIComponent(new URL(address, "http://host").pathname.slice(PATH.length)));
 const server = createServer(({ url }, response) => {
@@ -41,7 +42,7 @@ after(async () => {
 const assertNone = async (measure) => assert.deepEqual(await page.evaluate(measure), []);
 
 test("each link and picture of a page leads to a file of the site, and to its heading", async () => {
-  const pages = ["en", "zh"].flatMap((site) =>
+  const pages = ["en", "zh", "both", "both/zh"].flatMap((site) =>
     readdirSync(join(folder, site)).filter((name) => name.endsWith(".html")).map((name) => `${site}/${name}`));
   let links = 0;
   for (const path of [...pages, "en/split-brain/raft/report.html"]) {
@@ -88,6 +89,31 @@ for (const [name, size] of Object.entries(WINDOWS)) {
       await page.waitForURL(new RegExp(`${chapter}\\.html`));
     });
   }
+}
+
+for (const [name, size] of Object.entries(WINDOWS)) {
+  test(`on a ${name}, a beginner starts, reads a figure, changes the language and looks up a term`, async () => {
+    await page.setViewportSize(size);
+    await page.goto(`${root}both/index.html`);
+    await page.click(".start a");
+    await page.waitForURL(`${root}both/cap.html`);
+    const box = (selector) => page.locator(selector).first().boundingBox();
+    const [text, chapters, figure] = await Promise.all([".text > p", "#_chapters", "figure img"].map(box));
+    assert(text.width <= 720 && figure.width >= 920);
+    assert.equal(chapters.x + chapters.width < text.x, name === "laptop");
+
+    await page.click(".twin");
+    await page.waitForURL(`${root}both/zh/cap.html`);
+    await page.click("strong a[href$='#cap']");
+    assert.match(await page.textContent("dt:target"), /CAP 定理/);
+    assert(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
+
+    await page.goBack();
+    await page.click("figcaption a");
+    await page.waitForSelector("#sentence");
+    await page.click("#course .twin");
+    await page.waitForURL(/both\/cap-two-node-choice/);
+  });
 }
 
 test("the search ranks as `list` does", async () => {

@@ -1,9 +1,17 @@
 //! The order in which the scenarios are learned. Each chapter has a page in `docs/course/`.
 
 pub(super) use crate::family::CHAPTERS;
+use crate::family::Chapter;
 use crate::scenario::Scenario;
 
 const COMPARISON: &str = "comparison";
+
+/// The chapter before those of the families. Its figures are lessons of other chapters.
+pub(super) const BASICS: Chapter = Chapter {
+    name: "basics",
+    title: "Nodes, messages and faults",
+    subject: "what can go wrong in a distributed system, and how to read a figure",
+};
 
 /// What a scenario is for. The variants have the order of the gallery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -50,7 +58,6 @@ impl Purpose {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::family::Chapter;
 
     fn link(chapter: &Chapter) -> String {
         format!("[{}]({}.md)", chapter.title, chapter.name)
@@ -74,9 +81,11 @@ mod tests {
         let row = |(number, chapter): (u32, &Chapter)| {
             format!("| {number} | {} | {} |\n", link(chapter), chapter.subject)
         };
-        let rows: String = (1..).zip(CHAPTERS).map(row).collect();
+        let mut chapters = vec![BASICS];
+        chapters.extend(CHAPTERS);
+        let rows: String = (0..).zip(&chapters).map(row).collect();
         check_ending("README", "|---|---|---|\n", &rows);
-        for (chapter, next) in CHAPTERS.iter().zip(&CHAPTERS[1..]) {
+        for (chapter, next) in chapters.iter().zip(&chapters[1..]) {
             check_ending(chapter.name, "Next:", &format!(" {}\n", link(next)));
         }
     }

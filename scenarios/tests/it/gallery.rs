@@ -91,8 +91,8 @@ fn generated_gallery_is_up_to_date() {
     let links = chapters.iter().flat_map(crate::manual::Page::links);
     let of_course =
         links.filter_map(|link| link.strip_prefix("../../reports/gallery/")?.strip_suffix(".svg"));
-    let mut names: BTreeSet<&str> =
-        of_course.filter(|name| catalog::find(name).is_some()).collect();
+    let is_lesson = |name: &&str| name.split('@').next().and_then(catalog::find).is_some();
+    let mut names: BTreeSet<&str> = of_course.filter(is_lesson).collect();
     names.extend(FIGURES);
     let figures = names.into_iter().map(|name| (name, draw(name)));
     let small = draw_comparison("one-partition-six-systems", Size::Small);

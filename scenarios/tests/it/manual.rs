@@ -91,7 +91,7 @@ impl Page {
 
     /// The names in the first column of the tables below `## Lessons`.
     fn lessons(&self) -> Vec<&str> {
-        let (_, rest) = self.text.split_once("\n## Lessons\n").unwrap();
+        let (_, rest) = self.text.split_once("\n## Lessons\n").unwrap_or_default();
         let rows = rest.split("\n## ").next().unwrap().lines();
         let cells = rows.filter_map(|row| row.strip_prefix('|')?.split('|').next());
         cells.flat_map(|cell| cell.split('`').skip(1).step_by(2)).collect()

@@ -39,6 +39,43 @@ fn a_selection_keeps_its_order_and_its_text_stays_text() {
 }
 
 #[test]
+fn a_page_keeps_its_formulas_and_its_links_to_files_and_steps() {
+    let folder = Folder::new("site-links");
+    let text = "# Week 1\n\n$\\lfloor n/2 \\rfloor$ [a](handout.pdf#page=2) \
+                [b](raft-elect#step=3) [c](absent.pdf) [d](answers.md)\n\n\
+                ![Alone](raft-elect)\n\n![Inline](raft-elect) and more\n";
+    folder.file("week.md", text).file("handout.pdf", "%PDF").file("answers.md", "42");
+    let (code, _, notes) = folder.texts("gallery site week.md raft-elect");
+    assert_eq!(code, 0, "{notes}");
+    assert!(notes.contains("`absent.pdf` is left out"), "{notes}");
+    assert!(notes.contains("`answers.md` is left out"), "{notes}");
+    assert_eq!(folder.names("site/files"), ["handout-1.pdf"]);
+    let week = page(&folder, "week.html");
+    for part in ["⌊", "files/handout-1.pdf#page=2", "raft/report.html#step=3", "and more"] {
+        assert!(week.contains(part), "{part}: {week}");
+    }
+    assert_eq!(week.matches("<figure>").count(), 1, "{week}");
+}
+
+#[test]
+fn each_page_links_to_its_twin_in_the_other_language() {
+    let folder = Folder::new("site-twins");
+    let (code, _, notes) = folder.texts("gallery site --family cap --both-languages");
+    assert_eq!(code, 0, "{notes}");
+    let player = "cap-two-node-choice/quorum/report.html";
+    for path in ["index.html", "cap.html", "glossary.html", player] {
+        let root = "../".repeat(path.matches('/').count());
+        let english = page(&folder, path);
+        let chinese = page(&folder, &format!("zh/{path}"));
+        assert!(english.contains(&format!("href=\"{root}zh/{path}\">中文")), "{path}");
+        assert!(chinese.contains(&format!("href=\"{root}../{path}\">English")), "{path}");
+    }
+    assert!(page(&folder, "zh/index.html").contains("从这里开始"));
+    assert!(page(&folder, "zh/cap.html").contains("href=\"glossary.html#cap\""));
+    assert!(page(&folder, "zh/glossary.html").contains("<dt id=\"cap\">"));
+}
+
+#[test]
 fn a_wrong_selection_writes_nothing() {
     let folder = Folder::new("site-refused");
     folder.file("a.md", "# A\n\n![A map](absent.png)\n");

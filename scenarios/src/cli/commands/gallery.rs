@@ -1,16 +1,19 @@
 //! `partitura gallery`: the course, or a selection of lessons and pages, as a static website.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use partitura::document::Problem;
+use partitura::file::Lang;
+use reports::player::Link;
 use reports::program::PROGRAM;
 
 use crate::catalog;
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};
 use crate::cli::language::LanguageArguments;
-use crate::cli::site::{self, Outline};
+use crate::cli::site::{self, Built, Outline};
 use crate::cli::{folder, input};
+use crate::lang::Translations;
 
 #[derive(Debug, Args)]
 pub(crate) struct GalleryArguments {
@@ -26,6 +29,9 @@ pub(crate) struct GalleryArguments {
     family: Option<String>,
     #[command(flatten)]
     language: LanguageArguments,
+    /// Write the site in English, and in Chinese below DIR/zh; each page links to its twin
+    #[arg(long, conflicts_with_all = ["lang", "translations"])]
+    both_languages: bool,
 }
 
 pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
@@ -38,10 +44,11 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
         let hint = format!("write `{PROGRAM} gallery site {}`", lesson.name);
         return Err(Problem::new(what).hint(hint));
     }
-    let translations = arguments.language.load()?;
-    let _language = translations.enter(None);
-    let outline = Outline::of(&arguments.words, arguments.family.as_deref())?;
-    let built = site::build(&outline, &translations)?;
+    let built = if arguments.both_languages {
+        build_both(arguments)?
+    } else {
+        build(arguments, &arguments.language.load()?, None)?
+    };
     for (path, _) in built.files.iter() {
         let target = folder.join(path);
         input::check_not_read(&target)?;
@@ -53,5 +60,29 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
     built.files.write(folder).map_err(|error| io_problem(folder, &error))?;
     let out = format!("{}\n", folder.join("index.html").display());
     let code = if built.has_unmet { UNMET } else { MET };
-    Ok(Answer { out, notes: outline.notes + &built.notes, code })
+    Ok(Answer { out, notes: built.notes, code })
+}
+
+fn build(
+    arguments: &GalleryArguments,
+    translations: &Translations,
+    twin: Option<Link>,
+) -> Result<Built, Problem> {
+    let _language = translations.enter(None);
+    let mut outline = Outline::of(&arguments.words, arguments.family.as_deref())?;
+    outline.twin = twin;
+    site::build(&outline, translations)
+}
+
+/// Both sites have the same runs and links, so the notes on the English one suffice.
+fn build_both(arguments: &GalleryArguments) -> Result<Built, Problem> {
+    let folder = Lang::Zh.code();
+    let to_chinese = Link { path: format!("{folder}/"), title: "中文".to_owned() };
+    let to_english = Link { path: "../".to_owned(), title: "English".to_owned() };
+    let mut both = build(arguments, &Translations::load(Lang::En, &[])?, Some(to_chinese))?;
+    let chinese = build(arguments, &Translations::load(Lang::Zh, &[])?, Some(to_english))?;
+    for (path, content) in chinese.files.iter() {
+        both.files.add(Path::new(folder).join(path), content);
+    }
+    Ok(both)
 }

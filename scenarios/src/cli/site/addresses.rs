@@ -5,7 +5,7 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use partitura::document::Problem;
-use reports::player::{Chapter, Lesson, player_path};
+use reports::player::{Chapter, Exhibit, Lesson, Link, player_path};
 
 use super::Built;
 use super::outline::{Outline, Page, course_file, is_page, page_name};
@@ -13,7 +13,12 @@ use crate::cli::folder;
 
 /// The kinds of pictures that browsers show.
 const PICTURES: [&str; 6] = ["svg", "png", "jpg", "jpeg", "gif", "webp"];
-const PICTURE_BYTES_MAX: u64 = 20_000_000;
+/// The other kinds of files that a link publishes. A link to any file could publish a private one.
+const DOCUMENTS: [&str; 18] = [
+    "pdf", "pptx", "docx", "xlsx", "odp", "odt", "ods", "zip", "txt", "csv", "json", "tex", "tla",
+    "c", "go", "java", "py", "rs",
+];
+const FILE_BYTES_MAX: u64 = 20_000_000;
 /// The one figure of the course whose file is not named after its lesson.
 const SMALL_COMPARISON: (&str, &str) = ("comparison-small", "one-partition-six-systems");
 
@@ -23,6 +28,8 @@ pub(super) enum Target {
     Address(String),
     /// A page of the manual, by its path in the repository. The site does not have it.
     Manual(String),
+    /// Another file of the repository, such as source code.
+    Source(String),
     /// Only its text remains.
     None,
 }
@@ -37,7 +44,7 @@ pub(super) struct Addresses {
     lessons: BTreeMap<String, LessonAddresses>,
     /// The files that the texts use, by their paths on the site.
     copies: BTreeMap<String, Vec<u8>>,
-    /// The paths on the site of the pictures of a user.
+    /// The paths on the site of the pictures and documents of a user.
     copied: BTreeMap<PathBuf, String>,
     notes: String,
 }
@@ -46,7 +53,7 @@ pub(super) struct Addresses {
 struct LessonAddresses {
     /// Its player, or with several systems its card, which links all players.
     page: String,
-    picture: String,
+    exhibit: Exhibit,
 }
 
 impl Addresses {
@@ -67,8 +74,8 @@ impl Addresses {
                     [system] => player_path(name, system),
                     _ => format!("{}#{name}", chapter.file()),
                 };
-                let picture = format!("{name}/{}", exhibit.picture);
-                addresses.lessons.insert(name.clone(), LessonAddresses { page, picture });
+                let exhibit = exhibit.clone();
+                addresses.lessons.insert(name.clone(), LessonAddresses { page, exhibit });
             }
         }
         addresses
@@ -76,6 +83,11 @@ impl Addresses {
 
     pub(super) fn of_lesson(&self, name: &str) -> Option<&str> {
         self.lessons.get(name).map(|lesson| lesson.page.as_str())
+    }
+
+    pub(super) fn link_to_lesson(&self, name: &str) -> Option<Link> {
+        let lesson = self.lessons.get(name)?;
+        Some(Link { path: lesson.page.clone(), title: lesson.exhibit.title.clone() })
     }
 
     pub(super) fn of_link(&mut self, page: &Page, address: &str) -> Target {
@@ -86,23 +98,33 @@ impl Addresses {
         if page.is_of_course {
             return self.in_course(&resolved(&page.path, file), fragment);
         }
+        if let Some(LessonAddresses { exhibit, .. }) = self.lessons.get(file) {
+            return Target::Address(player_path(file, &exhibit.systems[0]) + fragment);
+        }
         let linked = Path::new(&page.path).with_file_name("").join(decoded(file));
         let name = linked.canonicalize().ok().and_then(|path| self.sources.get(&path));
         if let Some(name) = name {
             return Target::Address(format!("{name}.html{fragment}"));
         }
-        let _infallible = writeln!(
-            self.notes,
-            "{}: note: the link to `{address}` is left out: it is no page of the site or the web",
-            page.path
-        );
-        Target::None
+        match self.copy_document(&linked) {
+            Ok(copy) => Target::Address(copy + fragment),
+            Err(why) => {
+                self.note(page, &format!("the link to `{address}` is left out: {why}"));
+                Target::None
+            }
+        }
+    }
+
+    /// Tells the author what the site does not show as the page has it.
+    pub(super) fn note(&mut self, page: &Page, what: &str) {
+        let _infallible = writeln!(self.notes, "{}: note: {what}", page.path);
     }
 
     /// `path` begins at the root of the repository.
     fn in_course(&mut self, path: &str, fragment: &str) -> Target {
         let Some(file) = path.strip_prefix("docs/course/") else {
-            return Target::Manual(path.to_owned());
+            let path = path.to_owned();
+            return if is_page(&path) { Target::Manual(path) } else { Target::Source(path) };
         };
         if !is_page(file) {
             let Some(content) = course_file(file) else { return Target::None };
@@ -119,10 +141,8 @@ impl Addresses {
         }
     }
 
-    pub(super) fn of_picture(&mut self, page: &Page, address: &str) -> Result<Target, Problem> {
-        if is_on_web(address) {
-            return Ok(Target::Address(address.to_owned()));
-        }
+    /// The lesson whose figure a picture is.
+    pub(super) fn pictured(&self, page: &Page, address: &str) -> Option<&Exhibit> {
         let stem = folder::stem(address);
         // The course shows figures by their files, and a user's page by the names of lessons.
         let name = match page.is_of_course {
@@ -130,38 +150,49 @@ impl Addresses {
             true => stem.as_str(),
             false => address,
         };
-        if let Some(lesson) = self.lessons.get(name) {
-            return Ok(Target::Address(lesson.picture.clone()));
+        self.lessons.get(name).map(|lesson| &lesson.exhibit)
+    }
+
+    pub(super) fn of_picture(&mut self, page: &Page, address: &str) -> Result<Target, Problem> {
+        if is_on_web(address) {
+            return Ok(Target::Address(address.to_owned()));
+        }
+        if let Some(Exhibit { name, picture, .. }) = self.pictured(page, address) {
+            return Ok(Target::Address(format!("{name}/{picture}")));
         }
         if page.is_of_course {
             return Ok(Target::None);
         }
-        self.copy(&Path::new(&page.path).with_file_name("").join(decoded(address)))
-            .map(Target::Address)
-    }
-
-    /// Copies a user's picture into the site, and returns its address.
-    fn copy(&mut self, file: &Path) -> Result<String, Problem> {
-        if let Some(address) = self.copied.get(file) {
-            return Ok(address.clone());
-        }
+        let file = Path::new(&page.path).with_file_name("").join(decoded(address));
         let refused = |why: &str| {
             let hint = "a picture is the name of a selected lesson, or a path from the page to a \
                         file in SVG, PNG, JPEG, GIF or WebP";
             Problem::new(format!("cannot show `{}`: {why}", file.display())).hint(hint.to_owned())
         };
-        let extension = file.extension().unwrap_or_default();
-        let Some(kind) = PICTURES.iter().find(|kind| extension.eq_ignore_ascii_case(kind)) else {
-            return Err(refused("it is no picture"));
+        let kind = kind_of(&file, &PICTURES).ok_or_else(|| refused("it is no picture"))?;
+        self.copy(&file, "picture", kind).map(Target::Address).map_err(|why| refused(&why))
+    }
+
+    fn copy_document(&mut self, file: &Path) -> Result<String, String> {
+        let Some(kind) = kind_of(file, &DOCUMENTS).or_else(|| kind_of(file, &PICTURES)) else {
+            let kinds = DOCUMENTS.join(", ");
+            return Err(format!("it is no selected page or lesson, picture or document ({kinds})"));
         };
-        let about = std::fs::metadata(file).map_err(|error| refused(&error.to_string()))?;
-        if !about.is_file() || about.len() > PICTURE_BYTES_MAX {
-            return Err(refused(&format!(
-                "it must be a file of at most {PICTURE_BYTES_MAX} bytes"
-            )));
+        self.copy(file, &format!("files/{}", page_name(&file.to_string_lossy())), kind)
+    }
+
+    /// Copies a user's file into the site. Returns its address, or why it cannot be copied.
+    fn copy(&mut self, file: &Path, name: &str, kind: &str) -> Result<String, String> {
+        if let Some(address) = self.copied.get(file) {
+            return Ok(address.clone());
         }
-        let content = std::fs::read(file).map_err(|error| refused(&error.to_string()))?;
-        let address = format!("picture-{}.{kind}", self.copied.len() + 1);
+        let about = std::fs::metadata(file).map_err(|error| error.to_string())?;
+        if !about.is_file() || about.len() > FILE_BYTES_MAX {
+            return Err(format!("it must be a file of at most {FILE_BYTES_MAX} bytes"));
+        }
+        let content = std::fs::read(file).map_err(|error| error.to_string())?;
+        // Files of different folders can have the same name.
+        let address = format!("{name}-{}.{kind}", self.copied.len() + 1);
         self.copies.insert(address.clone(), content);
         self.copied.insert(file.to_owned(), address.clone());
         Ok(address)
@@ -174,6 +205,12 @@ impl Addresses {
         }
         built.notes.push_str(&self.notes);
     }
+}
+
+/// The extension of a file, if it is one of `kinds`.
+fn kind_of(file: &Path, kinds: &[&'static str]) -> Option<&'static str> {
+    let extension = file.extension()?;
+    kinds.iter().copied().find(|kind| extension.eq_ignore_ascii_case(kind))
 }
 
 /// Other schemes, such as `javascript:`, could run code.

@@ -48,8 +48,10 @@ pub(super) fn draw(
                 previous: players[..position].last().cloned(),
                 chapter: Some(Link { path: chapter.file(), title: chapter.title.clone() }),
                 next: players.get(position + 1).cloned(),
+                twin: None,
             };
-            chapter.lessons.push(lesson(scenario, &chapter.title, &place, built)?);
+            let twin = outline.twin.as_ref();
+            chapter.lessons.push(lesson(scenario, &chapter.title, &place, twin, built)?);
             position += 1;
             bar.inc(1);
         }
@@ -69,6 +71,7 @@ fn lesson(
     scenario: &Scenario,
     chapter: &str,
     place: &Place,
+    twin: Option<&Link>,
     built: &mut Built,
 ) -> Result<Lesson, Problem> {
     let name = scenario.label();
@@ -94,7 +97,8 @@ fn lesson(
         for (title, number) in player::asked(report).into_iter().zip(1..) {
             questions.push(Link { path: format!("{path}#question={number}"), title });
         }
-        built.files.add(path, player::course_player(report, place));
+        let place = Place { twin: twin.map(|root| root.join(&path)), ..place.clone() };
+        built.files.add(path, player::course_player(report, &place));
     }
     let picture = pictures.first("svg").map(|path| path.display().to_string()).unwrap_or_default();
     let is_met = reports.iter().all(Report::is_met);

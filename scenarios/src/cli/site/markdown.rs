@@ -1,14 +1,17 @@
 //! Converts the text of a page to HTML. HTML in the text stays text, except for folded solutions.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use partitura::document::{Position, Problem};
 use pulldown_cmark::{Event, HeadingLevel, LinkType, Options, Parser, Tag, TagEnd, html};
+use pulldown_latex::config::DisplayMode;
 use reports::lang::translate;
-use reports::player::Link;
+use reports::player::{Link, figure_in_text};
 
 use super::addresses::{Addresses, Target};
 use super::outline::Page;
+use super::{formula, terms};
 
 /// The headings below which the site lists the questions of the players.
 const EXERCISES: [&str; 2] = ["Exercises", "习题"];
@@ -33,8 +36,10 @@ pub(super) struct Text {
 }
 
 fn parser(page: &Page) -> Parser<'_> {
-    let options =
-        Options::ENABLE_TABLES | Options::ENABLE_STRIKETHROUGH | Options::ENABLE_FOOTNOTES;
+    let options = Options::ENABLE_TABLES
+        | Options::ENABLE_STRIKETHROUGH
+        | Options::ENABLE_FOOTNOTES
+        | Options::ENABLE_MATH;
     Parser::new_ext(&page.text[front_matter_length(&page.text)..], options)
 }
 
@@ -84,7 +89,15 @@ pub(super) fn convert(page: &Page, addresses: &mut Addresses) -> Result<Text, Pr
         open_tags: Vec::new(),
     };
     let skipped = front_matter_length(&page.text);
-    for (event, range) in parser(page).into_offset_iter() {
+    let mut rest = parser(page).into_offset_iter().collect::<Vec<_>>().into_iter();
+    while let Some((event, range)) = rest.next() {
+        if event == Event::Start(Tag::Paragraph)
+            && let Some(figure) = converter.figure(rest.as_slice())
+        {
+            converter.events.push(Event::Html(figure.into()));
+            rest.find(|(inner, _)| *inner == Event::End(TagEnd::Paragraph));
+            continue;
+        }
         converter.add(event).map_err(|problem| located(problem, page, skipped + range.start))?;
     }
     converter.close_tags();
@@ -141,6 +154,12 @@ impl<'p> Converter<'p, '_> {
             Event::Start(Tag::Heading { .. }) => self.heading = Some(self.events.len()),
             Event::End(TagEnd::Heading(level)) => self.end_heading(level),
             Event::Code(name) => self.add_code(name.into_string()),
+            Event::InlineMath(source) => self.add_formula(&source, DisplayMode::Inline),
+            Event::DisplayMath(source) => self.add_formula(&source, DisplayMode::Block),
+            Event::End(TagEnd::Strong) => {
+                self.link_term();
+                self.events.push(event);
+            }
             Event::SoftBreak if self.ends_with_chinese() => {}
             // A table scrolls on a phone, and then needs the focus of the keyboard.
             Event::Start(Tag::Table(_)) => {
@@ -153,6 +172,43 @@ impl<'p> Converter<'p, '_> {
             _ => self.events.push(event),
         }
         Ok(())
+    }
+
+    /// The figure that replaces a paragraph with nothing but the picture of a lesson. `rest` begins
+    /// inside the paragraph.
+    fn figure(&self, rest: &[(Event<'p>, Range<usize>)]) -> Option<String> {
+        let mut events = rest.iter().map(|(event, _)| event);
+        let Event::Start(Tag::Image { dest_url, .. }) = events.next()? else { return None };
+        let exhibit = self.addresses.pictured(self.page, dest_url)?;
+        let inside = events.by_ref().take_while(|event| **event != Event::End(TagEnd::Image));
+        let description = words_of(&inside.cloned().collect::<Vec<_>>());
+        let is_alone = matches!(events.next(), Some(Event::End(TagEnd::Paragraph)));
+        is_alone.then(|| figure_in_text(exhibit, &description))
+    }
+
+    fn add_formula(&mut self, source: &str, mode: DisplayMode) {
+        if let Some(markup) = formula::html(source, mode) {
+            self.events.push(Event::Html(markup.into()));
+        } else {
+            self.addresses.note(self.page, &format!("the formula `{source}` is shown as TeX"));
+            self.events.push(Event::Code(source.to_owned().into()));
+        }
+    }
+
+    /// Links the bold text that ends here, if it is a term that the course defines.
+    fn link_term(&mut self) {
+        let is_start = |event: &Event<'_>| matches!(event, Event::Start(Tag::Strong));
+        let Some(start) = self.events.iter().rposition(is_start) else { return };
+        let name = words_of(&self.events[start..]);
+        let is_sentence = name.ends_with(['.', '。']);
+        let is_in_link = !self.endings.is_empty();
+        if !self.page.is_of_course || is_sentence || is_in_link {
+            return;
+        }
+        if let Some(address) = terms::address(&name) {
+            self.events.insert(start + 1, link_to(address));
+            self.events.push(Event::End(TagEnd::Link));
+        }
     }
 
     /// Keeps the known tags, drops comments, and shows everything else as text.
@@ -196,6 +252,11 @@ impl<'p> Converter<'p, '_> {
                 Event::Code(path.into()),
                 Event::Text(format!(" {})", translate("in the manual of Partitura")).into()),
                 Event::InlineHtml("</small>".into()),
+            ],
+            Target::Source(path) => vec![
+                Event::InlineHtml(" <small>(".into()),
+                Event::Code(path.into()),
+                Event::InlineHtml(")</small>".into()),
             ],
             Target::None => Vec::new(),
         };
@@ -296,8 +357,14 @@ fn link_to<'p>(address: String) -> Event<'p> {
 fn words_of(events: &[Event<'_>]) -> String {
     let mut words = String::new();
     for event in events {
-        if let Event::Text(text) | Event::Code(text) | Event::InlineHtml(text) = event {
+        if let Event::Text(text)
+        | Event::Code(text)
+        | Event::InlineHtml(text)
+        | Event::InlineMath(text) = event
+        {
             words.push_str(text);
+        } else if *event == Event::SoftBreak {
+            words.push(' ');
         }
     }
     words
@@ -366,6 +433,33 @@ mod tests {
     fn each_element_ends_before_the_next_section() {
         let html = converted("</details>\n\n<details open>\n\nA\n\n## B\n").first;
         assert!(html.starts_with("&lt;/details&gt;") && html.contains("</details>\n<h2"), "{html}");
+    }
+
+    #[test]
+    fn a_formula_is_typeset_unless_it_is_invalid() {
+        let html = converted(r"$Q_1 \cap Q_2 \neq \{\}$, $a<b \text{<i>}$, $\nope$, $5, $6").first;
+        assert_eq!(html.matches("<math").count(), 2, "{html}");
+        assert!(html.contains('∩') && html.contains('{') && !html.contains("<i>"), "{html}");
+        assert!(html.contains(r"<code>\nope</code>, $5, $6"), "{html}");
+    }
+
+    #[test]
+    fn the_course_links_its_terms_and_names_its_source_files() {
+        let page = Page {
+            path: "raft.md".to_owned(),
+            text: "**Leaders** **任期** **Terms.** [`vote`](../../protocols/a.rs)".to_owned(),
+            is_of_course: true,
+            is_untranslated: false,
+        };
+        let html = convert(&page, &mut Addresses::default()).unwrap().first;
+        for part in [
+            "<a href=\"glossary.html#leader\">Leaders</a>",
+            "<a href=\"glossary.html#term\">任期</a>",
+            "<strong>Terms.</strong>",
+            "<code>vote</code> <small>(<code>protocols/a.rs</code>)</small>",
+        ] {
+            assert!(html.contains(part), "{part}: {html}");
+        }
     }
 
     #[test]

@@ -1,12 +1,15 @@
 //! The website of `partitura gallery`: the course, or the pages and lessons of a lecturer.
 //!
 //! `outline` decides what it has, `lessons` runs and draws the scenarios, and `markdown` and
-//! `addresses` convert the texts. `reports::player::Site` puts these parts into pages.
+//! `addresses` convert the texts, with their `formula`s. `terms` writes the glossary.
+//! `reports::player::Site` puts these parts into pages.
 
 mod addresses;
+mod formula;
 mod lessons;
 mod markdown;
 mod outline;
+mod terms;
 
 pub(super) use outline::Outline;
 
@@ -30,10 +33,15 @@ pub(super) struct Built {
 }
 
 pub(super) fn build(outline: &Outline, translations: &Translations) -> Result<Built, Problem> {
-    let mut built = Built::default();
+    let mut built = Built { notes: outline.notes.clone(), ..Built::default() };
     let mut chapters = lessons::draw(outline, translations, &mut built)?;
     let mut addresses = Addresses::new(outline, &chapters);
-    let mut site = Site { search: Some(ranking::index(&outline.searched)?), ..Site::default() };
+    let mut site = Site {
+        search: Some(ranking::index(&outline.searched)?),
+        glossary: outline.has_glossary.then(|| terms::glossary(&addresses)),
+        twin: outline.twin.clone(),
+        ..Site::default()
+    };
     if let Some(page) = &outline.front {
         let text = markdown::convert(page, &mut addresses)?;
         site.title = markdown::title(page);

@@ -6,10 +6,11 @@ use std::path::Path;
 use partitura::check::{is_path, read};
 use partitura::document::Problem;
 use reports::lang::{self, translate};
+use reports::player::Link;
 use reports::program::PROGRAM;
 
 use super::markdown;
-use crate::cli::course::Purpose;
+use crate::cli::course::{BASICS, Purpose};
 use crate::cli::index::{self, Indexed};
 use crate::cli::{account, folder, input};
 use crate::scenario::Scenario;
@@ -31,7 +32,11 @@ pub(in crate::cli) struct Outline {
     /// `list`: they make a word more usual.
     pub(super) searched: Vec<Indexed>,
     /// What is left out.
-    pub(in crate::cli) notes: String,
+    pub(super) notes: String,
+    /// True if the site has texts of the course, whose terms link to the glossary.
+    pub(super) has_glossary: bool,
+    /// The root of the same site in the other language, and the name of that language.
+    pub(in crate::cli) twin: Option<Link>,
 }
 
 /// A chapter of the site.
@@ -86,10 +91,22 @@ impl Outline {
         outline.searched.clone_from(&matching);
         matching.retain(|found| !found.is_test_case || words.contains(&found.name));
         if words.is_empty() {
-            // One run with random faults shows no point.
-            matching.retain(|found| found.purpose != Purpose::Chaos);
-            let note = "note: scenarios with random faults are left out; a name includes one\n";
-            outline.notes.push_str(note);
+            // A benchmark, or one run with random faults, shows no point.
+            matching.retain(|found| matches!(found.purpose, Purpose::Lesson(_)));
+            outline.notes.push_str(
+                "note: benchmarks and scenarios with random faults are left out; \
+                 a name includes one\n",
+            );
+            outline.has_glossary = true;
+        }
+        // Only the whole course has the lessons that its first chapter shows.
+        if words.is_empty() && family.is_none() {
+            outline.parts.push(Part {
+                name: BASICS.name.to_owned(),
+                title: translate(BASICS.title).into_owned(),
+                page: chapter(BASICS.name),
+                scenarios: Vec::new(),
+            });
         }
         if matching.is_empty() {
             let what = "only test cases match, and the gallery draws lessons";
@@ -207,4 +224,18 @@ fn is_scenario_file(word: &str) -> bool {
 /// The name of the web page of a Markdown file: an address has it unchanged, on any file system.
 pub(super) fn page_name(file: &str) -> String {
     folder::stem(file).to_lowercase().replace(|letter: char| !letter.is_alphanumeric(), "-")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_course_begins_with_the_basics_and_each_chapter_has_a_text() {
+        let outline = Outline::of(&[], None).unwrap();
+        assert_eq!(outline.parts[0].name, BASICS.name);
+        for part in &outline.parts {
+            assert!(part.page.is_some(), "{}", part.name);
+        }
+    }
 }
