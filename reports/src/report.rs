@@ -183,7 +183,14 @@ impl Report {
 
     /// The description of an invariant.
     pub(crate) fn info(&self, invariant: &str) -> Option<&InvariantInfo> {
-        self.invariants.iter().find(|info| info.name == invariant)
+        /// Only a run in which a node panics has this result.
+        const ASSERTIONS: InvariantInfo = InvariantInfo {
+            name: sim_engine::InvariantResult::ASSERTIONS,
+            kind: sim_engine::InvariantKind::Safety,
+            statement: "no node panics",
+            short: "no node panics",
+        };
+        self.invariants.iter().chain([&ASSERTIONS]).find(|info| info.name == invariant)
     }
 
     /// The short form of an invariant: `at most one leader per term`.

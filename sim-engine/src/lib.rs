@@ -56,7 +56,8 @@ pub use engine::{Branch, BranchEnd};
 pub use id::{EventId, NodeId, OpId, Ticket};
 pub use network::{Filter, FilterAction, Room, RoomLink, Topology};
 pub use protocol::invariants::{
-    Delivery, End, Invariant, Look, MachineTimes, Moment, Phase, Reads, Recovery, Violation, Window,
+    Delivery, End, Excuse, Invariant, Look, MachineTimes, Moment, Phase, Reads, Recovery,
+    Violation, Window,
 };
 pub use protocol::node::{
     Admin, Caption, Cell, ClientCommand, CustomOperation, Data, Detail, Dialer, Disconnection,

@@ -45,11 +45,12 @@ pub use durable::{InitialStore, Saved};
 pub use invariants::{
     Checked, DISKLESS_FAULTS, Durability, ElectionSafety, FactInvariant, LINEARIZABILITY,
     LeaderCompleteness, LinearizableHistory, LostWrites, Milestone, OPERATIONS_SUCCEED,
-    OperationsSucceed, REGULARITY, REQUESTS_ANSWERED, RecoveringService, Recovers,
+    OperationsSucceed, Precondition, REGULARITY, REQUESTS_ANSWERED, RecoveringService, Recovers,
     RecoveryInvariant, RecoveryWatch, RegularHistory, Replicated, ReplicatedService,
-    RequestsAnswered, StateMachineSafety, boxed, bug, client_history, connection_fault, copyable,
-    copyable_fact, copyable_recovery, each_fact, each_recovery, impairment, liveness, node_fault,
-    reply_limit, round_trip, safety, slow_operations, too_slow, unsettled, with_clients,
+    RequestsAnswered, StateMachineSafety, boxed, bug, client_history, conditional,
+    connection_fault, copyable, copyable_fact, copyable_recovery, each_fact, each_recovery,
+    impairment, liveness, node_fault, reply_limit, round_trip, safety, slow_operations, too_slow,
+    unsettled, with_clients,
 };
 pub use lease::LeaseTerm;
 pub use log::{Entry, Log, LogStart};

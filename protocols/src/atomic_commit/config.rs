@@ -125,8 +125,9 @@ pub struct Config {
     /// How long a node waits for the replies to its inquiries.
     #[setting(default = 50ms, positive)]
     pub collect_timeout: Duration,
-    /// Time in doubt after which a participant reports `doubt-exceeded`.
-    #[setting(default = 1s, positive)]
+    /// Time in doubt after which a participant reports `doubt-exceeded`. If 0: `vote_timeout` and
+    /// four times `doubt_timeout`, with their inquiries, but at least 1 s; with a `heuristic`, 1 s.
+    #[setting(default = 0s)]
     pub doubt_max: Duration,
     /// What an administrator decides for a participant after `doubt_max`. Default: `wait`.
     #[setting(default = Heuristic::Wait)]
@@ -203,6 +204,25 @@ impl Config {
              participants; found {commit} + {abort}",
             participants + 1
         ))
+    }
+
+    /// The time in doubt that counts as blocking.
+    pub fn doubt_max(&self) -> Duration {
+        let least = Duration::secs(1);
+        if self.doubt_max > Duration::ZERO {
+            return self.doubt_max;
+        }
+        if self.heuristic != Heuristic::Wait {
+            return least;
+        }
+        let inquiries = self.doubt_timeout().max(self.rank_step.times(3)).times(4);
+        least.max(self.vote_timeout + inquiries + self.collect_timeout.times(2))
+    }
+
+    /// The settings of one of the two protocols, with the defaults that depend on it.
+    pub(super) fn with_phases(self, phases: Phases) -> Self {
+        let config = Self { phases, ..self };
+        Self { doubt_max: config.doubt_max(), ..config }
     }
 
     /// How long a participant in doubt waits before an inquiry.

@@ -296,7 +296,7 @@ impl Protocol for TwoPhaseCommit {
     }
 
     fn configure(config: Config) -> Config {
-        Config { phases: Phases::Two, ..config }
+        config.with_phases(Phases::Two)
     }
 
     fn check(config: &Config) -> Result<(), String> {
@@ -348,7 +348,7 @@ impl Protocol for ThreePhaseCommit {
     }
 
     fn configure(config: Config) -> Config {
-        Config { phases: Phases::Three, ..config }
+        config.with_phases(Phases::Three)
     }
 
     fn check(config: &Config) -> Result<(), String> {

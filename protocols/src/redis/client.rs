@@ -1,7 +1,8 @@
 //! How clients reach a server: one connection, as applications without Sentinel or Cluster use it.
 
 use sim_engine::{
-    Disconnection, Duration, Ending, Event, LinkId, NodeId, Operation, Reply as Outcome, Row,
+    Disconnection, Duration, Ending, Event, Instant, LinkId, NodeId, Operation, Reply as Outcome,
+    Row,
 };
 
 use super::message::Message;
@@ -10,12 +11,50 @@ use super::state::{Command, Refusal, Reply, Value};
 use super::{Cx, EventOf, Instance, Out};
 use crate::kit::{ClientOptions, Connection, Next, Pending, Router, Servers};
 
+/// The attempt of a client to reach a node, which its retries do not interrupt before the connect
+/// timeout.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Dialing {
+    /// Zero if each retry begins a new attempt.
+    timeout: Duration,
+    /// The node, and the end of the wait for it.
+    current: Option<(NodeId, Instant)>,
+}
+
+impl Dialing {
+    /// For attempts of this many round trips.
+    pub(super) fn new(cx: &Cx<'_>, options: &ClientOptions, round_trips: u64) -> Self {
+        let retry = options.times.client_retry;
+        let timeout =
+            cx.config().connect_timeout(retry, cx.node_list().round_trip.times(round_trips));
+        Self { timeout: if timeout > retry { timeout } else { Duration::ZERO }, current: None }
+    }
+
+    pub(super) fn begin(&mut self, cx: &Cx<'_>, node: NodeId) {
+        self.current = Some((node, cx.monotonic() + self.timeout));
+    }
+
+    pub(super) const fn end(&mut self) {
+        self.current = None;
+    }
+
+    /// The node of the current attempt, even if that has timed out.
+    pub(super) fn node(&self) -> Option<NodeId> {
+        self.current.map(|(node, _)| node)
+    }
+
+    pub(super) fn is_waiting(&self, cx: &Cx<'_>) -> bool {
+        self.current.is_some_and(|(_, until)| cx.monotonic() < until)
+    }
+}
+
 /// A connection to one server. The client tries the next one if it cannot connect, if the server is
 /// a replica, or after an operation without a reply.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct SingleConnection {
     servers: Servers,
     connection: Option<Connection<Port, Message>>,
+    pub(super) dialing: Dialing,
     /// The number of the command that was sent last on the connection and has no reply.
     sent: Option<u64>,
     /// The result of the write of this operation, until its `WAIT` returns.
@@ -34,6 +73,7 @@ impl Router<Instance> for SingleConnection {
         Self {
             servers: Servers::new(all, options.contact, options.keeps_contact),
             connection: None,
+            dialing: Dialing::new(cx, options, 1),
             sent: None,
             written: None,
             wait: settings.wait,
@@ -67,10 +107,10 @@ impl Router<Instance> for SingleConnection {
                 connection.send(Message::Command { number, command }, out);
                 self.sent = Some(number);
             }
-            // The attempt failed or takes too long.
-            Some(connection) => connection.dial(out),
-            None => {
-                self.connection.insert(Connection::new(server, Port::Commands)).dial(out);
+            Some(_) if self.dialing.is_waiting(cx) => {}
+            Some(_) | None => {
+                self.connection.get_or_insert(Connection::new(server, Port::Commands)).dial(out);
+                self.dialing.begin(cx, server);
             }
         }
     }
@@ -85,7 +125,11 @@ impl Router<Instance> for SingleConnection {
         match event {
             Event::LinkUp(link) => {
                 let is_own = self.connection.as_mut().is_some_and(|it| it.came_up(link, out));
-                if is_own { Next::Send } else { Next::Wait }
+                if !is_own {
+                    return Next::Wait;
+                }
+                self.dialing.end();
+                Next::Send
             }
             Event::LinkDown { link, why } => self.on_link_down(link, why),
             Event::Received { message: Message::Reply { number, reply }, .. } => match pending {
@@ -117,6 +161,7 @@ impl SingleConnection {
 
     pub(super) fn disconnect(&mut self) {
         (self.connection, self.sent) = (None, None);
+        self.dialing.end();
     }
 
     fn on_link_down(&mut self, link: LinkId<Port>, why: Disconnection) -> Next {
@@ -125,6 +170,7 @@ impl SingleConnection {
         }
         self.connection = None;
         self.servers.advance();
+        self.dialing.end();
         // The server may have executed the command.
         if self.sent.take().is_some() {
             return Next::Finish(Ending::Unknown("connection lost"));

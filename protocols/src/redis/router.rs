@@ -1,13 +1,13 @@
 //! How clients reach a master: by its address, or by asking Sentinels.
 
-use sim_engine::{Operation, Row};
+use sim_engine::{Operation, Row, Wait};
 
 use super::client::SingleConnection;
 use super::cluster::ClusterConnections;
 use super::roles::RedisRole;
 use super::sentinel::MasterConnection;
 use super::{Cx, EventOf, Instance, Out};
-use crate::kit::{ClientOptions, Next, Pending, Router};
+use crate::kit::{ClientOptions, Next, Pending, Router, Service, wait_for_reply};
 
 /// The connections of a client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -65,6 +65,16 @@ impl Router<Instance> for Connections {
         out: &mut Out,
     ) -> Next {
         delegate!(self, it => it.on_event(cx, pending, event, out))
+    }
+
+    fn wait(&self, cx: &Cx<'_>, _: <Instance as Service>::Timer) -> Option<Wait> {
+        let timeout = cx.config().client_connect_timeout?;
+        let dialed = match self {
+            Self::Single(it) => it.dialing.node(),
+            Self::Master(it) => it.dialed(),
+            Self::Cluster(it) => it.dialing.node(),
+        };
+        Some(wait_for_reply(dialed?).by_time("client_connect_timeout", timeout))
     }
 
     fn rows(&self) -> Vec<Row> {

@@ -10,7 +10,7 @@ use sim_engine::{
 
 use super::roles::{RegistryRole, instances, servers};
 use crate::kit::time_bounds::Replies;
-use crate::kit::{RecoveryWatch, Service, ServiceNode, liveness, unsettled};
+use crate::kit::{RecoveryWatch, Service, ServiceNode, liveness, reply_limit, unsettled};
 use crate::vec_map::VecMap;
 
 pub(crate) const LIVE_INSTANCES_LISTED: InvariantInfo = liveness(
@@ -118,7 +118,10 @@ impl<R: Registry> Lists<R> {
 
     fn check(&mut self, recovery: &Recovery<'_, ServiceNode<R>>) -> Result<(), Violation> {
         let node_list = recovery.node_list();
-        let due = recovery.window.since + bounds::<R>(recovery).expect("it is not suspended").wait;
+        // If the worst case is unknown or beyond the limit, the last quarter of the recovery counts.
+        let wait = bounds::<R>(recovery).ok().map(|bounds| bounds.wait);
+        let wait = wait.filter(|wait| *wait <= recovery.window.length());
+        let due = recovery.window.since + wait.unwrap_or_else(|| reply_limit(recovery));
         let lookups = recovery.history.operations.iter().filter(|record| record.invoked_at >= due);
         for (instance, number) in instances(node_list).zip(1..) {
             if Subject::of(recovery.is_up(instance)) != self.subject {
@@ -203,7 +206,7 @@ impl<R: Registry> Invariant<ServiceNode<R>> for Lists<R> {
 
     fn recovery(&mut self, recovery: &Recovery<'_, ServiceNode<R>>) -> Result<(), Violation> {
         let subject = self.subject;
-        let is_due = self.watch.is_due_unless(recovery, |recovery| {
+        let is_due = self.watch.judges(recovery, &|recovery| {
             let own = || (subject == Subject::Dead).then(|| R::keeps_dead(recovery)).flatten();
             suspension::<R>(recovery).or_else(own)
         });

@@ -68,7 +68,7 @@ impl Comparison<'_> {
         for system in &self.systems {
             let violated = invariants(system, Status::Violated).join(", ");
             let violated = (!violated.is_empty()).then(|| format!("violated: {violated}"));
-            let spans = system.report.outcome.measurements.spans.iter().map(|(name, time)| {
+            let spans = system.report.outcome.spans_of_facts().map(|(name, time)| {
                 let name = name.trim_end_matches("_ms").replace('_', " ");
                 format!("{name} for {}, summed over all nodes and operations", length(*time))
             });

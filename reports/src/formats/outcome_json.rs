@@ -59,6 +59,9 @@ struct Invariant {
     why: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     exemption: Option<&'static str>,
+    /// The length of the recovery, if the property has failed at the time limit with an excuse.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    overtime_ms: Option<Millis>,
     #[serde(skip_serializing_if = "Option::is_none")]
     witness: Option<Vec<u64>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -186,7 +189,10 @@ pub(super) fn with_story(report: &Report, story: Story) -> OutcomeJson {
             two_leaders: Millis::from(measured.two_leaders),
             leaderless: Millis::from(measured.leaderless),
             forced_writes: measured.forced_writes,
-            spans: measured.spans.iter().map(|(name, sum)| (*name, Millis::from(*sum))).collect(),
+            spans: outcome
+                .spans_of_facts()
+                .map(|(name, sum)| (*name, Millis::from(*sum)))
+                .collect(),
             counts: measured.counts.clone(),
         },
         outages: outages::of(report).iter().map(|found| outage(report, found)).collect(),
@@ -231,6 +237,7 @@ fn invariant(report: &Report, result: &InvariantResult) -> Invariant {
         kind: kind.word(),
         status: result.status().word(),
         exercised: result.exercised,
+        overtime_ms: report.outcome.overtime(result.name).map(Millis::from),
         at_ms: violation.map(|violation| Millis::from(violation.at)),
         why: violation.map(|violation| violation.why.clone()).or_else(|| result.suspended.clone()),
         exemption: violation.and_then(|violation| violation.exemption),

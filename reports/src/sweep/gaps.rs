@@ -58,7 +58,7 @@ impl fmt::Display for Gap {
 
 impl SweepSummary {
     /// What a sweep has not shown although it has passed: the gaps of a sample that is too small,
-    /// and the kinds of random faults that took no effect.
+    /// late and unchecked recoveries, and the kinds of random faults that took no effect.
     pub fn notes(&self) -> Vec<String> {
         if !self.is_met() {
             return Vec::new();
@@ -67,9 +67,19 @@ impl SweepSummary {
         let gaps = self.gaps().into_iter();
         let mut notes: Vec<String> =
             gaps.map(|gap| format!("{gap}; a sample of {seeds} is too small")).collect();
+        notes.extend(self.late_seeds());
+        notes.extend(self.unrecovered_seeds());
+        if self.further().unchecked_recoveries > 0 {
+            notes.push(
+                "recovery was not checked: `chaos.within` sets a time limit for it".to_owned(),
+            );
+        }
+        // A script can be meant to let all its operations fail.
+        if self.has_no_success() && !self.has_random_faults() {
+            notes.push(Gap::NoSuccess.to_string());
+        }
         // Random settings draw kinds that the scenario does not name.
-        let is_randomized = self.changes.iter().any(|change| change == "--randomize");
-        if self.has_random_faults() && !is_randomized {
+        if self.has_random_faults() && !self.is_randomized() {
             for fault in self.faults.iter().filter(|fault| fault.effective == 0) {
                 if self.steps.iter().all(|step| step.kind != fault.kind) {
                     notes.push(Gap::IdleFault(fault.kind.clone()).to_string());
@@ -84,6 +94,7 @@ impl SweepSummary {
     pub fn is_only_unfinished(&self) -> bool {
         let has_open_runs =
             self.limited > 0 || self.invariants.iter().any(|tally| tally.undecided > 0);
+        let has_open_runs = has_open_runs || self.has_unjudged_failure();
         let has_seeds_left = self.seeds.run < self.seeds.to - self.seeds.from;
         let has_shown_all = self.whole.is_some() || (self.seeds.run > 0 && self.gaps().is_empty());
         self.is_undecided()
@@ -91,6 +102,17 @@ impl SweepSummary {
             && has_seeds_left
             && !has_open_runs
             && has_shown_all
+    }
+
+    /// True if a seed has not recovered under the settings of the file. They guarantee nothing, but
+    /// a bug would look the same. Drawn settings are meant to be too hard at times.
+    #[doc(hidden)]
+    pub fn has_unjudged_failure(&self) -> bool {
+        self.further().unrecovered.is_some() && !self.is_randomized()
+    }
+
+    const fn has_no_success(&self) -> bool {
+        self.operations.ok == 0 && self.operations.failed + self.operations.unknown > 0
     }
 
     /// The expected facts that no seed emitted.
@@ -117,9 +139,7 @@ impl SweepSummary {
                 gaps.push(Gap::NotExercised(name.clone()));
             }
         }
-        let operations = self.operations;
-        let is_vain = operations.ok == 0 && operations.failed + operations.unknown > 0;
-        if is_vain && self.has_random_faults() {
+        if self.has_no_success() && self.has_random_faults() {
             gaps.push(Gap::NoSuccess);
         }
         gaps.extend(self.unreached().cloned().map(Gap::NotEmitted));

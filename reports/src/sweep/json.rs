@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::further::Further;
 use super::judged::Judged;
 use super::summary::SweepSummary;
 
@@ -16,7 +17,7 @@ struct Written<'s> {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     notes: Vec<String>,
     #[serde(flatten)]
-    strictness: Strictness,
+    further: Further,
 }
 
 /// A summary as it is read.
@@ -26,37 +27,22 @@ struct Read {
     #[serde(flatten, deserialize_with = "SweepSummary::deserialize")]
     counts: SweepSummary,
     #[serde(flatten)]
-    strictness: Strictness,
-}
-
-/// Earlier releases did not count these.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-struct Strictness {
-    #[serde(skip_serializing_if = "Option::is_none")]
-    strict_seeds: Option<u64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    excused_seeds: Option<u64>,
+    further: Further,
 }
 
 impl Serialize for SweepSummary {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let judged = self.invariants.iter().map(|tally| (tally.name.as_str(), self.judged(tally)));
         let counts = &Self { exempt: self.exemptions().cloned().collect(), ..self.clone() };
-        let strictness = Strictness {
-            strict_seeds: Some(self.strict_seeds()).filter(|seeds| *seeds > 0),
-            excused_seeds: Some(self.excused_seeds()).filter(|seeds| *seeds > 0),
-        };
-        Written { counts, judged: judged.collect(), notes: self.notes(), strictness }
+        Written { counts, judged: judged.collect(), notes: self.notes(), further: self.further() }
             .serialize(serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for SweepSummary {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let Read { mut counts, strictness } = Read::deserialize(deserializer)?;
-        let strict = strictness.strict_seeds.unwrap_or(0);
-        counts.add_strict_and_excused(strict, strictness.excused_seeds.unwrap_or(0));
+        let Read { mut counts, further } = Read::deserialize(deserializer)?;
+        counts.add_further(further);
         Ok(counts)
     }
 }

@@ -27,7 +27,8 @@ pub fn append(whole: &mut SweepSummary, later: &SweepSummary) {
     for (name, n) in &later.milestones {
         *whole.milestones.entry(name.clone()).or_default() += n;
     }
-    for exempt in &later.exempt {
+    whole.add_further(later.further());
+    for exempt in later.exemptions() {
         append_exempt(whole, exempt);
     }
     for fault in &later.faults {
@@ -79,7 +80,7 @@ fn append_violated(whole: &mut SweepSummary, later: &Violated) {
 }
 
 /// Keeps exemptions sorted by invariant and reason.
-pub(super) fn append_exempt(whole: &mut SweepSummary, later: &Exempt) {
+fn append_exempt(whole: &mut SweepSummary, later: &Exempt) {
     let key = |exempt: &Exempt| (exempt.invariant.clone(), exempt.reason.clone());
     match whole.exempt.binary_search_by_key(&key(later), key) {
         Ok(index) => {

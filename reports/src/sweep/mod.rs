@@ -2,6 +2,7 @@
 
 mod annotations;
 mod chart;
+mod further;
 mod gaps;
 mod json;
 mod judged;
@@ -11,7 +12,6 @@ mod merge;
 mod rates;
 #[cfg(test)]
 mod sample;
-mod strictness;
 mod summary;
 mod terminal;
 mod text;
@@ -19,6 +19,8 @@ mod unmet;
 
 pub use annotations::{annotations, markdown, notice};
 pub use chart::chart;
+#[doc(hidden)]
+pub use further::{Further, Overdue, late_sentence};
 #[doc(hidden)]
 pub use gaps::Gap;
 pub use judged::Judged;

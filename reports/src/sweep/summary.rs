@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use sim_engine::InvariantResult;
 
 use super::text::Seconds;
 use crate::sweep::text::as_text;
@@ -328,6 +329,19 @@ impl SweepSummary {
     /// The seeds that panicked, or else those that timed out.
     pub fn aborted(&self) -> Option<&Aborted> {
         self.panicked.as_ref().or(self.timed_out.as_ref())
+    }
+
+    /// The seeds that panicked, unless all of them did so in a node, which is a violation.
+    #[doc(hidden)]
+    pub fn unexplained_panic(&self) -> Option<&Aborted> {
+        let of_nodes = self.violated.iter().find(|it| it.invariant == InvariantResult::ASSERTIONS);
+        self.panicked.as_ref().filter(|all| of_nodes.is_none_or(|it| it.seeds < all.seeds))
+    }
+
+    /// True if each seed has drawn its own settings.
+    #[doc(hidden)]
+    pub fn is_randomized(&self) -> bool {
+        self.changes.iter().any(|change| change == "--randomize")
     }
 
     /// True if an earlier sweep of the same program had all its results.

@@ -28,7 +28,7 @@ pub fn terminal(sweep: &SweepSummary, styled: bool) -> String {
     for sentence in &sweep.unmet {
         sentence_line(&mut out, &format!("  {} ", paint(code, sign, styled)), sentence);
     }
-    for unmet in sweep.violated.iter().filter(|violated| !violated.is_invariant()) {
+    for unmet in sweep.violated.iter().filter(|it| sweep.tally(&it.invariant).is_none()) {
         violation_lines(&mut out, unmet, "    ");
     }
     for note in sweep.notes() {

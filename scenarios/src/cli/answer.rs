@@ -11,6 +11,9 @@ pub(super) const UNMET: u8 = 1;
 /// A time limit was reached before there was an answer, or no run was judged.
 pub(super) const UNDECIDED: u8 = 3;
 
+/// An assertion of the simulator or of one of its protocols has failed.
+pub(super) const OUR_BUG: u8 = 101;
+
 /// The result of a command.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Answer {

@@ -23,4 +23,6 @@ pub(super) fn now_running(command: &str) {
             let _ignored = writeln!(notes, "hint: please report it with this command: {command}");
         }
     }));
+    // The panic of a node is a result of its run.
+    partitura::sweep::panics_are_results();
 }

@@ -14,16 +14,26 @@ pub(super) const SAMPLE: usize = 4;
 /// How often `chaos.within` is doubled at most.
 const DOUBLINGS_MAX: u32 = 10;
 
-/// Sentences for a sweep that is undecided. `limited` has seeds that reached the limit of events.
+/// Changes that can give a recovery a worst case, from the smallest to the largest.
+const REMEDIES: [&[&str]; 3] = [
+    &["network.loss=0%"],
+    &["config.client_give_up=10s"],
+    &["network.loss=0%", "network.delay=1ms", "disk.sync=1ms"],
+];
+
+/// Sentences for a sweep that has not passed. `limited` has seeds that reached the limit of events.
 pub(super) fn of_sweep(sweep: &Sweep<'_>, summary: &SweepSummary, limited: &[u64]) -> Vec<String> {
     let is_repeatable = sweep.prepare().is_ok_and(|prepared| prepared.protocol != EXTERNAL);
-    if !summary.is_undecided() || !is_repeatable {
+    if summary.is_met() || !is_repeatable {
         return Vec::new();
     }
     if !limited.is_empty() {
         let mut runs = repeated(sweep, limited.iter().copied());
         runs.retain(|(_, outcome)| outcome.stopped == Stopped::EventLimit);
         return limit::advice_for_sweep(&runs).into_iter().collect();
+    }
+    if let Some(overdue) = summary.further().unrecovered.filter(|_| !sweep.randomizes) {
+        return remedy(sweep, overdue.longest_seed, &overdue.invariant).into_iter().collect();
     }
     let gaps = summary.gaps();
     let suspended: Vec<&str> = gaps
@@ -83,6 +93,18 @@ fn absent_faults<'s>(system: &'s Randomized, outcome: &Outcome) -> Vec<&'s str> 
     let has_effect = |kind: &str| faults.iter().any(|it| it.kind == kind && it.effective > 0);
     let kinds = chaos.kinds.iter().map(String::as_str);
     kinds.filter(|kind| !has_effect(kind)).collect()
+}
+
+/// A change with which a seed that has not recovered gets a verdict.
+fn remedy(sweep: &Sweep<'_>, seed: u64, invariant: &str) -> Option<String> {
+    REMEDIES.iter().find_map(|sets| {
+        let changed = sweep.scenario.clone().with_sets(sets).ok()?;
+        let prepared = prepare(&changed, sweep.system, sweep.mutant).ok()?;
+        let outcome = guarded(|| Ok(run(&prepared, seed, Recording::Nothing).outcome)).ok()?;
+        let is_judged = suspension(&outcome, invariant).is_none()
+            && outcome.invariants.iter().all(|result| !result.is_undecided);
+        is_judged.then(|| format!("`--set {}` gives that seed a verdict", sets.join(" --set ")))
+    })
 }
 
 /// Runs seeds of a sweep again.

@@ -31,11 +31,13 @@ fn every_scenario_meets_its_expectation_at_other_seeds() {
     assert!(failures.is_empty(), "{failures}");
 }
 
-/// Files that once had a wrong result.
+/// Files that once had a wrong result, and those that test a setting at its boundary.
 #[test]
 fn every_regression_file_meets_its_expectation() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/testdata/regressions");
-    let files = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/testdata");
+    let lists =
+        ["regressions", "boundaries"].map(|name| std::fs::read_dir(folder.join(name)).unwrap());
+    let files = lists.into_iter().flatten().map(|entry| entry.unwrap().path());
     let mut failures = String::new();
     for file in files {
         let name = file.to_str().unwrap();

@@ -52,10 +52,11 @@ impl<N: Node> Simulation<N> {
 
     /// Runs up to and including `at`, so that the run can go on.
     pub(super) fn process_until(&mut self, at: Instant) {
-        let until = self.until;
-        self.until = at.min(until);
+        self.pause = at;
+        self.until = at.min(self.end);
         self.process_events();
-        self.until = until;
+        self.pause = Instant::NEVER;
+        self.until = self.end;
         if self.stopped == Stopped::Time {
             self.stopped = Stopped::Quiet;
         }

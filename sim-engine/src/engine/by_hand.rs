@@ -154,6 +154,7 @@ impl<N: Node> Simulation<N> {
     /// they never end.
     pub(crate) fn pass(&mut self, length: Duration) -> Result<(), String> {
         let end = self.now + length;
+        self.pause = end;
         self.until = end;
         self.events_max = self.events.saturating_add(EVENTS_MAX);
         let mut rounds = 0;

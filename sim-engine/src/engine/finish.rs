@@ -60,6 +60,12 @@ impl<N: Node> Simulation<N> {
     }
 
     pub(super) fn check_at_end(&mut self) {
+        // The state of a node is half changed, and the others had no time to recover.
+        if self.has_failed_assertion() {
+            self.stopped = Stopped::Time;
+            self.until = self.now;
+            return;
+        }
         let last = EventId(self.last_id);
         let end = End {
             at: self.now,
@@ -83,6 +89,7 @@ impl<N: Node> Simulation<N> {
         let leaders = std::mem::take(&mut self.leaders).finish(until);
         let changes = self.meter.take_changes();
         let mut outcome = self.outcome(until, &leaders);
+        self.invariants.add_overtimes(&mut outcome.measurements.spans);
         let shards = outcome.history.shards(|key| {
             let mut nodes = self.hosts.iter().filter_map(|host| host.node.as_ref());
             nodes.find_map(|node| node.shard_of(&self.config, key))

@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 
 use super::Simulation;
+use super::overtime::Overtime;
 use crate::id::{EventId, NodeId};
 use crate::protocol::invariants::{
-    Bits, Delivery, Invariant, Look, Moment, Reads, Violation, known, there_is,
+    Bits, Delivery, Excuse, Invariant, Look, Moment, Phase, Reads, Recovery, Violation, known,
+    there_is,
 };
 use crate::protocol::node::{History, Meaning, Node, NodeList, OperationRecord};
 use crate::time::{Duration, Instant};
@@ -30,6 +32,9 @@ pub(super) struct InvariantChecks<N: Node> {
     node_readers: Vec<u64>,
     /// The first disk that has lost synced writes.
     disk_loss: Option<DiskLoss>,
+    pub(super) overtime: Overtime,
+    /// The assertion of a node that has ended the run.
+    pub(super) failed_assertion: Option<ViolationRecord>,
 }
 
 /// A loss of synced writes, and the invariants that have relied on them.
@@ -55,14 +60,19 @@ impl<N: Node> InvariantChecks<N> {
             if invariant.reads_deliveries() {
                 delivery_readers.set(index);
             }
-            for part in invariant.reads(config).parts() {
+            let mut reads = invariant.reads(config);
+            if node_list.checks_every_step && reads != Reads::NOTHING {
+                reads = Reads::STEPS;
+            }
+            for part in reads.parts() {
                 readers[part] |= 1 << index;
             }
         }
         let readers_of = |role| {
             let all = invariants.iter().enumerate();
             all.fold(0, |bits, (index, invariant)| {
-                bits | u64::from(invariant.reads_role(role)) << index
+                let is_read = node_list.checks_every_step || invariant.reads_role(role);
+                bits | u64::from(is_read) << index
             })
         };
         let node_readers = node_list.iter().map(|(_, node)| readers_of(&node.role)).collect();
@@ -73,6 +83,8 @@ impl<N: Node> InvariantChecks<N> {
             delivery_readers,
             node_readers,
             disk_loss: None,
+            overtime: Overtime::default(),
+            failed_assertion: None,
         }
     }
 
@@ -88,6 +100,8 @@ impl<N: Node> InvariantChecks<N> {
             delivery_readers: self.delivery_readers.clone(),
             node_readers: self.node_readers.clone(),
             disk_loss: self.disk_loss.clone(),
+            overtime: self.overtime.clone(),
+            failed_assertion: self.failed_assertion.clone(),
         })
     }
 
@@ -159,7 +173,7 @@ impl<N: Node> InvariantChecks<N> {
     ) -> Bits {
         let mut violated = Bits::default();
         for index in 0..self.invariants.len() {
-            if self.violated[index].as_ref().is_none_or(|it| it.exemption.is_some())
+            if self.is_checked(index)
                 && let Err(violation) = check(&mut *self.invariants[index])
                 && self.mark_violated(index, at, event, violation)
             {
@@ -167,6 +181,63 @@ impl<N: Node> InvariantChecks<N> {
             }
         }
         violated
+    }
+
+    fn is_checked(&self, index: usize) -> bool {
+        self.violated[index].as_ref().is_none_or(|it| it.exemption.is_some())
+    }
+
+    /// Checks a recovery. Beyond its time limit, that concerns only the invariants that wait for
+    /// its end. Returns those now violated.
+    pub(super) fn check_recovery(&mut self, recovery: &Recovery<'_, N>, is_extended: bool) -> Bits {
+        let mut violated = Bits::default();
+        for index in 0..self.invariants.len() {
+            let waits =
+                self.overtime.is_open(index) || self.invariants[index].extension().is_some();
+            if !self.is_checked(index) {
+                self.overtime.note_verdict(index, recovery.window.length(), false);
+            } else if (waits || !is_extended)
+                && let Err(violation) = self.judge_recovery(index, recovery)
+                && self.mark_violated(index, recovery.at, recovery.event, violation)
+            {
+                violated.set(index);
+            }
+        }
+        violated
+    }
+
+    /// Returns the violation of one invariant, unless it has an excuse.
+    fn judge_recovery(
+        &mut self,
+        index: usize,
+        recovery: &Recovery<'_, N>,
+    ) -> Result<(), Violation> {
+        let invariant = &mut self.invariants[index];
+        let exercised = invariant.exercised();
+        let result = invariant.recovery(recovery);
+        let excuse = recovery.declarations.excuse.take();
+        let is_repeatable = recovery.declarations.is_repeatable.take();
+        if recovery.phase != Phase::Ends {
+            return result;
+        }
+        let length = recovery.window.length();
+        if let (Err(violation), Some(excuse)) = (&result, excuse)
+            // A known limit is a better explanation than a slow network.
+            && (violation.exemption.is_none() || !matches!(excuse, Excuse::NoBound(_)))
+        {
+            self.overtime.note_excuse(index, length, &violation.why, excuse);
+            return Ok(());
+        }
+        let is_unjudged = result.is_ok() && invariant.exercised() == exercised;
+        self.overtime.note_verdict(index, length, is_repeatable && is_unjudged);
+        result
+    }
+
+    /// Adds what [`Outcome::overtime`](crate::Outcome::overtime) returns.
+    pub(super) fn add_overtimes(&self, spans: &mut BTreeMap<&'static str, Duration>) {
+        for (index, length) in self.overtime.lengths() {
+            spans.insert(self.invariants[index].name(), length);
+        }
     }
 
     /// Dates a violation that the end of the run has found by the operation that completes it.
@@ -223,15 +294,28 @@ impl<N: Node> InvariantChecks<N> {
 
     /// The current result of each invariant.
     pub(super) fn results(&self) -> Vec<InvariantResult> {
-        let all = self.invariants.iter().zip(&self.violated);
-        all.map(|(invariant, violated)| InvariantResult {
-            name: invariant.name(),
-            exercised: invariant.exercised(),
-            violation: violated.clone(),
-            suspended: self.suspension_reason(invariant.as_ref()),
-            is_undecided: invariant.is_undecided(),
-        })
-        .collect()
+        let mut results = Vec::with_capacity(self.invariants.len());
+        for (index, invariant) in self.invariants.iter().enumerate() {
+            let mut result = InvariantResult {
+                name: invariant.name(),
+                exercised: invariant.exercised(),
+                violation: self.violated[index].clone(),
+                suspended: self.suspension_reason(invariant.as_ref()),
+                is_undecided: invariant.is_undecided(),
+            };
+            self.overtime.correct(index, &mut result);
+            results.push(result);
+        }
+        if self.failed_assertion.is_some() {
+            results.push(InvariantResult {
+                name: InvariantResult::ASSERTIONS,
+                exercised: 1,
+                violation: self.failed_assertion.clone(),
+                suspended: None,
+                is_undecided: false,
+            });
+        }
+        results
     }
 }
 

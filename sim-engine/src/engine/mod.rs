@@ -1,5 +1,6 @@
 //! The event loop: take the next event, step the node, check the invariants, dispatch the effects.
 
+mod assertions;
 mod branch;
 mod by_hand;
 mod clients;
@@ -12,6 +13,7 @@ mod leaders;
 mod measure;
 mod nodes;
 mod outline;
+mod overtime;
 mod paced;
 mod queue;
 mod recorded_timers;
@@ -136,8 +138,15 @@ pub struct Simulation<N: Node> {
     mutant: Option<Mutant>,
     disk_spec: DiskSpec,
     default_link: crate::conditions::Link,
+    /// The end of the run. A recovery can postpone it.
+    end: Instant,
+    /// The time at which a caller interrupts the run.
+    pause: Instant,
+    /// The earlier of the two.
     until: Instant,
     events_max: u64,
+    /// The limit of the scenario. Each postponed end adds it once more.
+    planned_events_max: u64,
 
     now: Instant,
     queue: Queue,
@@ -203,7 +212,10 @@ impl<N: Node> Simulation<N> {
             mutant: spec.mutant,
             disk_spec: spec.disk,
             default_link: spec.link,
+            end: spec.until,
+            pause: Instant::NEVER,
             until: spec.until,
+            planned_events_max: spec.events_max,
             events_max: spec.events_max,
             now: Instant::ZERO,
             queue: Queue::default(),
@@ -225,6 +237,7 @@ impl<N: Node> Simulation<N> {
         if simulation.sink.is_full() {
             simulation.effects.keep_meanings();
         }
+        simulation.node_list.round_trip = slowest.delay.longest().times(2);
         simulation.node_list.late.extend(&spec.late);
         simulation.begin_interceptions();
         simulation.start(&spec.late, spec.operations);

@@ -19,6 +19,9 @@ impl<N: Node> Simulation<N> {
             return;
         }
         for period in detailed {
+            if self.has_failed_assertion() {
+                return;
+            }
             if self.now < period.start {
                 self.begin_outline();
                 self.process_until(period.start);
@@ -36,8 +39,12 @@ impl<N: Node> Simulation<N> {
     fn process_first_events(&mut self) -> bool {
         let events_max = self.events_max;
         self.events_max = events_max.min(FIRST_EVENTS);
+        let reserved = events_max - self.events_max;
         self.process_events();
-        let goes_on = self.stopped == Stopped::EventLimit && self.events < events_max;
+        // A recovery can have raised the limit meanwhile.
+        let events_max = self.events_max.saturating_add(reserved);
+        let has_events_left = self.events < events_max && !self.has_failed_assertion();
+        let goes_on = self.stopped == Stopped::EventLimit && has_events_left;
         if goes_on {
             self.events_max = events_max;
             self.stopped = Stopped::Quiet;

@@ -9,6 +9,7 @@ use crate::trace::Stopped;
 impl<N: Node> Simulation<N> {
     /// Runs until `until`, even if no events are left. Returns `false` if a limit is reached.
     pub fn run_until(&mut self, until: Instant) -> bool {
+        self.pause = until;
         self.until = until;
         self.process_events();
         let is_reached = matches!(self.stopped, Stopped::Time | Stopped::Quiet);

@@ -1,6 +1,7 @@
 //! One step of one node, and its effects.
 
 use std::hash::Hash;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use super::Simulation;
 use super::queue::Kind;
@@ -65,12 +66,18 @@ impl<N: Node> Simulation<N> {
         self.meter.note_change(self.now);
         self.corrupt_disk(id, event);
         let host = &mut self.hosts[id.index()];
+        if host.has_started {
+            self.node_list.restarts.insert(id, self.now);
+        }
         (host.has_started, host.has_power) = (true, true);
         let incarnation = host.incarnation;
         let cx = context!(self, id, host);
-        let node = N::boot(&cx, &host.disk.seen());
-        host.node = Some(node);
+        let booted = catch_unwind(AssertUnwindSafe(|| N::boot(&cx, &host.disk.seen())));
         self.record(event, id, cause, |_| EventKind::Started { incarnation });
+        match booted {
+            Ok(node) => self.hosts[id.index()].node = Some(node),
+            Err(panic) => return self.fail_assertion(id, event, panic),
+        }
         self.open_disk(id);
         self.step(id, Event::Started, event);
         self.schedule_next_operation(id);
@@ -97,7 +104,11 @@ impl<N: Node> Simulation<N> {
         }
         let Some(node) = host.node.as_mut() else { return };
         let mut cx = context!(self, id, host);
-        node.step(&mut cx, event, &mut self.effects);
+        // Unwind safe: the run ends.
+        let step = AssertUnwindSafe(|| node.step(&mut cx, event, &mut self.effects));
+        if let Err(panic) = catch_unwind(step) {
+            return self.fail_assertion(id, cause, panic);
+        }
         let standing = node.standing();
         let is_unchanged = host.standing.as_ref().is_some_and(|before| before.is_still(&standing));
         if is_rare && self.finish_rare_step(id, cause, can_crash_in) {

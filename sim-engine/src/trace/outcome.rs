@@ -110,7 +110,37 @@ pub enum Status {
     Suspended,
 }
 
+impl Outcome {
+    /// Returns the length of the recovery at the last check of a liveness property that has failed
+    /// at the time limit, but had an [`Excuse`](crate::Excuse). If the property held, it was late.
+    pub fn overtime(&self, invariant: &str) -> Option<Duration> {
+        self.measurements.spans.get(invariant).copied()
+    }
+
+    /// Returns the properties that held only after the time limit, with their overtimes.
+    pub fn late(&self) -> impl Iterator<Item = (&'static str, Duration)> {
+        let held = self.invariants.iter().filter(|result| result.status() == Status::Held);
+        held.filter_map(|result| Some((result.name, self.overtime(result.name)?)))
+    }
+
+    /// Returns the spans of the measurements without the overtimes.
+    #[doc(hidden)]
+    pub fn spans_of_facts(&self) -> impl Iterator<Item = (&&'static str, &Duration)> {
+        let is_invariant = |name: &str| self.invariants.iter().any(|result| result.name == name);
+        self.measurements.spans.iter().filter(move |(name, _)| !is_invariant(name))
+    }
+
+    /// Returns the panic in the step of a node that has ended the run.
+    pub fn failed_assertion(&self) -> Option<&ViolationRecord> {
+        let last = self.invariants.last().filter(|last| last.name == InvariantResult::ASSERTIONS);
+        last?.violation.as_ref()
+    }
+}
+
 impl InvariantResult {
+    /// The name of the result that a run gains if the step of a node panics.
+    pub const ASSERTIONS: &'static str = "node-assertions";
+
     /// Returns the status of the invariant.
     pub fn status(&self) -> Status {
         if self.violation.is_some() {
@@ -163,7 +193,8 @@ pub struct Measurements {
     pub unavailable: Duration,
     /// The number of forced writes.
     pub forced_writes: u64,
-    /// The durations measured by facts of the protocol, by name.
+    /// The durations measured by facts of the protocol, by name. Under the name of a liveness
+    /// property is its [overtime](Outcome::overtime).
     pub spans: BTreeMap<&'static str, Duration>,
     /// The numbers measured by invariants of the protocol, by name.
     pub counts: BTreeMap<&'static str, u64>,

@@ -1,5 +1,6 @@
 //! Invariants that protocols share.
 
+mod conditional;
 mod copyable;
 mod facts;
 mod info;
@@ -9,9 +10,11 @@ mod progress;
 mod recovery;
 mod regular;
 mod replicated;
+mod requirements;
 mod success;
 mod survivors;
 
+pub use conditional::{Precondition, conditional};
 pub use copyable::copyable;
 pub use facts::{Checked, FactInvariant, copyable_fact, each_fact};
 pub use info::{boxed, bug, liveness, safety};

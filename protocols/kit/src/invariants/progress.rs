@@ -57,7 +57,7 @@ impl<N: Node, I: RecoveryInvariant<N>> Invariant<N> for EachRecovery<I> {
         if recovery.phase == Phase::Begins {
             self.condition.begin(recovery);
         }
-        if self.watch.is_due_unless(recovery, I::suspension) {
+        if self.watch.judges(recovery, &I::suspension) {
             let result = self.condition.check(recovery);
             self.exercised += result.as_ref().unwrap_or(&1);
             result?;

@@ -5,8 +5,10 @@ use std::marker::PhantomData;
 
 use sim_engine::{
     Duration, Ended, Ending, Instant, Invariant, InvariantInfo, InvariantKind, Look, Node, NodeId,
-    OperationRecord, Phase, Reads, Recovery, Violation,
+    OperationRecord, Phase, Reads, Recovery, Violation, Window,
 };
+
+use super::requirements::{Shortfall, Surroundings};
 
 use crate::service::{Service, ServiceNode};
 
@@ -83,21 +85,61 @@ pub struct RecoveryWatch {
     is_on: bool,
     since: Instant,
     suspension: Option<String>,
+    /// A reason that only the state at the end has. It can pass if the recovery goes on.
+    suspension_at_end: Option<String>,
+    shortfall: Shortfall,
     members: Vec<NodeId>,
 }
 
 impl RecoveryWatch {
-    /// Returns `true` at the end of a recovery in which the requirements were met throughout.
+    /// [`judges`](Self::judges), with the requirements of the protocol.
     pub fn is_due<N: Recovers>(&mut self, recovery: &Recovery<'_, N>) -> bool {
         if recovery.phase == Phase::Begins {
             self.members = N::members(recovery);
         }
         let has_changed = N::members(recovery) != self.members;
         let change = || "the configuration changed during the recovery".to_owned();
-        self.is_due_unless(recovery, |it| N::suspension(it).or_else(|| has_changed.then(change)))
+        self.judges(recovery, &|it| N::suspension(it).or_else(|| has_changed.then(change)))
     }
 
-    /// Like [`is_due`](Self::is_due), with requirements of one invariant.
+    /// Returns `true` at the end of a recovery, unless a fault has remained in it. `unmet` returns
+    /// why progress is not guaranteed, and is also called with other time limits and networks. If
+    /// its reason depends on those, the recovery is judged, and a failure has an
+    /// [`Excuse`](sim_engine::Excuse).
+    pub fn judges<N: Node>(
+        &mut self,
+        recovery: &Recovery<'_, N>,
+        unmet: &dyn Fn(&Recovery<'_, N>) -> Option<String>,
+    ) -> bool {
+        if recovery.phase == Phase::Begins {
+            self.since = recovery.at;
+            self.suspension = None;
+            self.shortfall = Shortfall::default();
+        }
+        self.is_on = recovery.phase != Phase::Ends;
+        self.suspension_at_end = None;
+        if self.suspension.is_some() {
+            return false;
+        }
+        let actual = Surroundings { link: *recovery.usual_link(), disk: recovery.usual_disk() };
+        let assuming = |window: &Window, surroundings: &Surroundings| {
+            unmet(&recovery.assuming(window, &surroundings.link, surroundings.disk))
+        };
+        let suspension = self.shortfall.add(recovery.window, &actual, &assuming);
+        if self.is_on {
+            self.suspension = suspension;
+            return false;
+        }
+        recovery.allow_repetition();
+        if let Some(excuse) = self.shortfall.excuse(recovery.at) {
+            recovery.excuse(excuse);
+        }
+        self.suspension_at_end = suspension;
+        self.suspension_at_end.is_none()
+    }
+
+    /// Returns `true` at the end of a recovery in which the requirements were met throughout. This
+    /// suits a check that more time cannot correct; others use [`judges`](Self::judges).
     pub fn is_due_unless<N: Node>(
         &mut self,
         recovery: &Recovery<'_, N>,
@@ -131,7 +173,7 @@ impl RecoveryWatch {
 
     /// The reason why progress was not guaranteed in this recovery.
     pub fn suspension_reason(&self) -> Option<&str> {
-        self.suspension.as_deref()
+        self.suspension.as_deref().or(self.suspension_at_end.as_deref())
     }
 }
 

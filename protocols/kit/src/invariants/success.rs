@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use std::marker::PhantomData;
 
 use sim_engine::{
-    Ending, Invariant, InvariantInfo, InvariantKind, Key, Look, Operation, OperationRecord, Reads,
-    Recovery, Violation,
+    Ending, Excuse, Instant, Invariant, InvariantInfo, InvariantKind, Key, Look, Operation,
+    OperationRecord, Reads, Recovery, Violation,
 };
 
-use super::progress::round_trip;
-use super::recovery::{Recovers, RecoveryWatch, check_waits};
+use super::progress::{round_trip, too_slow};
+use super::recovery::{Recovers, RecoveryWatch, check_waits, reply_limit};
 
 /// The description of [`OperationsSucceed`].
 pub const OPERATIONS_SUCCEED: InvariantInfo = InvariantInfo {
@@ -33,15 +33,13 @@ const ROUND_TRIPS_MAX: u64 = 4;
 #[derive(Clone, Debug)]
 pub struct OperationsSucceed<N> {
     watch: RecoveryWatch,
-    /// Why the operations of the last recovery allow no verdict.
-    suspension: Option<String>,
     exercised: u64,
     node: PhantomData<N>,
 }
 
 impl<N> Default for OperationsSucceed<N> {
     fn default() -> Self {
-        Self { watch: RecoveryWatch::default(), suspension: None, exercised: 0, node: PhantomData }
+        Self { watch: RecoveryWatch::default(), exercised: 0, node: PhantomData }
     }
 }
 
@@ -58,13 +56,10 @@ struct Class {
 struct Attempts<'h> {
     /// Those without success since the last one that succeeded.
     failed: Vec<&'h OperationRecord>,
-    has_success: bool,
-    /// Whether one has succeeded after the system had to be back.
-    has_late_success: bool,
+    last_success: Option<Instant>,
 }
 
 fn attempts<'h, N: Recovers>(recovery: &Recovery<'h, N>) -> BTreeMap<Class, Attempts<'h>> {
-    let settled = recovery.window.since + N::settling_time(recovery);
     let patience = round_trip(recovery).times(ROUND_TRIPS_MAX);
     let operations = &recovery.history.operations;
     let first = operations.partition_point(|record| record.invoked_at < recovery.window.since);
@@ -87,8 +82,7 @@ fn attempts<'h, N: Recovers>(recovery: &Recovery<'h, N>) -> BTreeMap<Class, Atte
             let attempts = classes.entry(Class { is_update, key }).or_default();
             if has_succeeded {
                 attempts.failed.clear();
-                attempts.has_success = true;
-                attempts.has_late_success |= ended.at >= settled;
+                attempts.last_success = attempts.last_success.max(Some(ended.at));
             } else {
                 attempts.failed.push(record);
             }
@@ -134,42 +128,41 @@ impl<N: Recovers> Invariant<N> for OperationsSucceed<N> {
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, N>) -> Result<(), Violation> {
-        self.suspension = None;
         if !self.watch.is_due(recovery) || check_waits(recovery).is_err() {
             return Ok(());
         }
         if recovery.usual_link().loss > 0 {
-            self.suspension = Some("the network loses messages at all times".to_owned());
-            return Ok(());
+            recovery.excuse(Excuse::NoBound("the network loses messages at all times".to_owned()));
         }
-        let settled = recovery.window.since + N::settling_time(recovery);
-        let mut exercised = 0;
-        for (class, attempts) in attempts(recovery) {
-            if attempts.has_late_success {
-                exercised += 1;
-                continue;
-            }
-            if attempts.failed.len() < ATTEMPTS_MIN {
-                continue;
-            }
-            if attempts.failed.last().is_some_and(|last| last.invoked_at >= settled) {
+        let settling_time = N::settling_time(recovery);
+        let settled = recovery.window.since + settling_time;
+        let last_quarter = recovery.window.since + reply_limit(recovery);
+        let mut early_failure = None;
+        for (class, Attempts { failed, last_success }) in attempts(recovery) {
+            let ends_well = failed.is_empty() && last_success >= Some(last_quarter);
+            if ends_well || last_success >= Some(settled) {
                 self.exercised += 1;
-                return Err(violation(recovery, class, &attempts.failed));
-            }
-            if !attempts.has_success {
-                let subject = class.words();
-                let why = format!("no {subject} have succeeded, but none began late enough");
-                self.suspension = Some(why);
+            } else if failed.len() >= ATTEMPTS_MIN {
+                let began = failed.last().map(|last| last.invoked_at);
+                if began >= Some(settled) {
+                    self.exercised += 1;
+                    return Err(violation(recovery, class, &failed));
+                }
+                if last_success.is_none() || began >= Some(last_quarter) {
+                    early_failure = Some((class, failed));
+                }
             }
         }
-        if self.suspension.is_none() {
-            self.exercised += exercised;
-        }
-        Ok(())
+        let Some((class, failed)) = early_failure else { return Ok(()) };
+        recovery.excuse(match too_slow("a recovery", settling_time, reply_limit(recovery)) {
+            Some(why) => Excuse::Time(why),
+            None => Excuse::NoBound("none of them began late enough".to_owned()),
+        });
+        Err(violation(recovery, class, &failed))
     }
 
     fn suspension_reason(&self) -> Option<&str> {
-        self.suspension.as_deref().or_else(|| self.watch.suspension_reason())
+        self.watch.suspension_reason()
     }
 
     fn exercised(&self) -> u64 {

@@ -1,8 +1,8 @@
 //! Invariants about participants in doubt.
 
 use sim_engine::{
-    Delivery, DiskSpec, Duration, End, EventId, Instant, Invariant, InvariantInfo, Link, Look,
-    Moment, NodeId, NodeList, Reads, Recovery, Violation,
+    Delivery, DiskSpec, Duration, End, Excuse, Instant, Invariant, Link, Look, Moment, NodeId,
+    NodeList, Phase, Reads, Recovery, Violation,
 };
 
 use super::{Table, participant};
@@ -13,7 +13,7 @@ use crate::atomic_commit::message::Message;
 use crate::atomic_commit::participant::{Doubt, Participant};
 use crate::atomic_commit::roles::CommitRole;
 use crate::atomic_commit::state::{Log, Plan, PreDecision, Txn};
-use crate::kit::{Checked, FactInvariant, too_slow};
+use crate::kit::too_slow;
 
 /// A participant holds its locks from its yes vote to the decision.
 #[derive(Clone, Copy, Debug, Default)]
@@ -60,32 +60,7 @@ fn check_holders(participant: &Participant, look: &Look<'_, CommitNode>) -> Resu
     Ok(())
 }
 
-/// No participant is in doubt for longer than `doubt_max`. Two-phase commit cannot guarantee this;
-/// three-phase commit does for participants that were up all the time.
-#[derive(Clone, Debug, Default)]
-pub struct NonBlocking {
-    /// The event with which each node came to be in doubt.
-    since: Table<Option<EventId>>,
-}
-
-impl FactInvariant<CommitNode> for NonBlocking {
-    const INFO: InvariantInfo = super::NON_BLOCKING;
-
-    fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, CommitNode>) -> Checked {
-        if let Fact::Prepared { txn, .. } = fact {
-            *self.since.at(look.node, *txn) = Some(event);
-        }
-        if let Fact::DoubtExceeded { txn, waited, was_down: false } = fact {
-            let name = look.node_list().name(look.node);
-            let why = format!("{name} has been in doubt about {txn} for {waited}");
-            let since = *self.since.at(look.node, *txn);
-            return Err(Violation::new(why, since.into_iter().chain([event])));
-        }
-        Ok(ends_doubt(fact))
-    }
-}
-
-fn ends_doubt(fact: &Fact) -> bool {
+pub(super) fn ends_doubt(fact: &Fact) -> bool {
     matches!(
         fact,
         Fact::Done {
@@ -110,7 +85,7 @@ pub(super) fn decision_time(
     let messages = link.delay.longest().times(4);
     let syncs = disk.sync.longest().times(3);
     let waits = config.doubt_timeout() + config.rank_step.times(nodes) + config.collect_timeout;
-    config.doubt_max.max((waits + messages + syncs).times(ROUNDS))
+    config.doubt_max().max((waits + messages + syncs).times(ROUNDS))
 }
 
 /// When all nodes have been up for `doubt_max`, no participant is in doubt (AC5). With three
@@ -209,6 +184,43 @@ impl Termination {
             format!("{name} has been in doubt about {txn} for {waited}, although all nodes are up");
         Err(Violation::new(why, []))
     }
+
+    /// Finds a transaction about which a participant has been in doubt for `long_enough`.
+    fn stuck(&mut self, end: &End<'_, CommitNode>) -> Option<(Txn, Violation)> {
+        for id in end.node_list().ids() {
+            let Some(participant) = participant(end.memory(id)) else { continue };
+            for (txn, doubt) in participant.doubts.iter() {
+                let Some(logged) = participant.log.doubts.get(txn) else { continue };
+                // The vote of a participant that has not restarted may still wait for its disk.
+                let up = self.up.get(id.index()).copied().flatten();
+                let vote = *self.prepared.at(id, txn);
+                let Some(since) = vote.max(up) else { continue };
+                if vote.is_none() && !doubt.is_recovering() {
+                    continue;
+                }
+                let plan = &logged.prepared.plan;
+                if let Err(violation) = self.check(end, (id, txn), (plan, doubt), since) {
+                    return Some((txn, violation));
+                }
+            }
+        }
+        None
+    }
+
+    /// Lets a recovery go on while a doubt from the time of the faults can still end.
+    fn check_in_time(&mut self, recovery: &Recovery<'_, CommitNode>) -> Result<(), Violation> {
+        let length = recovery.window.length();
+        let need = std::mem::replace(&mut self.long_enough, length);
+        let stuck = self.stuck(&recovery.as_end());
+        self.long_enough = need;
+        let Some((txn, violation)) = stuck else { return Ok(()) };
+        let short_rounds = || self.short_rounds(txn, recovery.config()).map(Excuse::NoBound);
+        let excuse = too_slow("a decision", need, length).map(Excuse::Time).or_else(short_rounds);
+        // Without one, the end of the run decides.
+        let Some(excuse) = excuse else { return Ok(()) };
+        recovery.excuse(excuse);
+        Err(violation)
+    }
 }
 
 impl Invariant<CommitNode> for Termination {
@@ -237,7 +249,7 @@ impl Invariant<CommitNode> for Termination {
     fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
         if self.up.is_empty() {
             self.up.resize(look.node_list().len(), None);
-            self.long_enough = look.config().doubt_max;
+            self.long_enough = look.config().doubt_max();
         }
         let up = &mut self.up[look.node.index()];
         match look.moment {
@@ -265,32 +277,17 @@ impl Invariant<CommitNode> for Termination {
         self.recovered = recovery.window.since;
         let nodes = recovery.node_list().ids();
         self.left_out = nodes.filter(|id| !recovery.window.core.contains(id)).collect();
-        Ok(())
+        if recovery.phase == Phase::Ends { self.check_in_time(recovery) } else { Ok(()) }
     }
 
     fn at_end(&mut self, end: &End<'_, CommitNode>) -> Result<(), Violation> {
-        for id in end.node_list().ids() {
-            let Some(participant) = participant(end.memory(id)) else { continue };
-            for (txn, doubt) in participant.doubts.iter() {
-                let Some(logged) = participant.log.doubts.get(txn) else { continue };
-                // The vote of a participant that has not restarted may still wait for its disk.
-                let up = self.up.get(id.index()).copied().flatten();
-                let vote = *self.prepared.at(id, txn);
-                let Some(since) = vote.max(up) else { continue };
-                if vote.is_none() && !doubt.is_recovering() {
-                    continue;
-                }
-                let plan = &logged.prepared.plan;
-                if let Err(violation) = self.check(end, (id, txn), (plan, doubt), since) {
-                    // Faults of the network can have lasted until the recovery.
-                    let time = end.at.since(self.recovered);
-                    self.suspension = too_slow("a decision", self.long_enough, time)
-                        .or_else(|| self.short_rounds(txn, end.config()));
-                    return if self.suspension.is_some() { Ok(()) } else { Err(violation) };
-                }
-            }
-        }
-        Ok(())
+        let Some((txn, violation)) = self.stuck(end) else { return Ok(()) };
+        self.reply_time = self.reply_time.max(end.node_list().round_trip);
+        // Faults of the network can have lasted until the recovery.
+        let time = end.at.since(self.recovered);
+        self.suspension = too_slow("a decision", self.long_enough, time)
+            .or_else(|| self.short_rounds(txn, end.config()));
+        if self.suspension.is_some() { Ok(()) } else { Err(violation) }
     }
 
     fn suspension_reason(&self) -> Option<&str> {

@@ -3,6 +3,7 @@
 
 mod aborts;
 mod balance;
+mod blocking;
 mod deadlocks;
 mod decisions;
 mod doubts;
@@ -19,8 +20,9 @@ mod votes;
 
 pub use aborts::AbortValidity;
 pub use balance::TotalBalance;
+pub use blocking::NonBlocking;
 pub use decisions::{Agreement, Integrity, NoUnilateralDecision};
-pub use doubts::{NonBlocking, StrictTwoPhaseLocking, Termination};
+pub use doubts::{StrictTwoPhaseLocking, Termination};
 pub use history::LinearizableTransactions;
 pub(super) use progress::recovery_time;
 pub use votes::CommitValidity;

@@ -88,7 +88,7 @@ impl Invariant<CommitNode> for NodesRejoin {
             self.earlier = u32::try_from(recovery.history.operations.len()).unwrap_or(u32::MAX);
             self.requests.clear();
         }
-        if !self.watch.is_due_unless(recovery, suspension) {
+        if !self.watch.judges(recovery, &suspension) {
             return Ok(());
         }
         for (node, request) in self.requests.iter() {

@@ -9,7 +9,7 @@ use crate::atomic_commit::message::Message;
 use crate::atomic_commit::roles::CommitRole;
 use crate::atomic_commit::state::{Plan, Txn};
 use crate::atomic_commit::{CommitNode, Server};
-use crate::kit::{impairment, round_trip, too_slow};
+use crate::kit::{RecoveryWatch, impairment, round_trip, too_slow};
 use crate::vec_map::VecMap;
 
 type Recovery<'a> = sim_engine::Recovery<'a, CommitNode>;
@@ -20,7 +20,7 @@ pub(super) struct DecisionsSpread {
     waiting: Vec<(NodeId, Txn)>,
     /// By backup and transaction.
     requests: VecMap<(NodeId, Txn), Requests>,
-    suspension: Option<String>,
+    watch: RecoveryWatch,
     exercised: u64,
 }
 
@@ -141,27 +141,25 @@ impl Invariant<CommitNode> for DecisionsSpread {
 
     fn recovery(&mut self, recovery: &Recovery<'_>) -> Result<(), Violation> {
         let node_list = recovery.node_list();
+        let is_due = self.watch.judges(recovery, &suspension);
         let waiting: Vec<_> = node_list.ids().flat_map(|id| learnable(id, recovery)).collect();
         if recovery.phase == sim_engine::Phase::Begins {
             self.exercised += u64::from(!waiting.is_empty());
-            self.suspension = None;
             self.waiting = waiting;
             return Ok(());
         }
         self.waiting.retain(|it| waiting.contains(it));
-        let is_over = recovery.phase == sim_engine::Phase::Ends;
-        if !is_over {
+        if !is_due {
             return Ok(());
         }
         let Some(&(node, txn)) = self.waiting.first() else { return Ok(()) };
-        self.suspension = suspension(recovery);
         let name = node_list.name(node);
         let why = format!("{name} has not learned the decision on {txn} from a participant");
-        if self.suspension.is_some() { Ok(()) } else { Err(Violation::new(why, [])) }
+        Err(Violation::new(why, []))
     }
 
     fn suspension_reason(&self) -> Option<&str> {
-        self.suspension.as_deref()
+        self.watch.suspension_reason()
     }
 
     fn exercised(&self) -> u64 {

@@ -83,7 +83,7 @@ impl Participant {
         }
         let waited = cx.monotonic() - doubt.since;
         out.emit(Fact::DoubtExceeded { txn, waited, was_down: doubt.recovering });
-        out.set_timer(Alarm::DoubtMax(txn), cx.config().doubt_max);
+        out.set_timer(Alarm::DoubtMax(txn), cx.config().doubt_max());
     }
 
     /// Sends inquiries to the coordinator and its backups and, with cooperative termination, to the

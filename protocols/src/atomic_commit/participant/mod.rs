@@ -161,7 +161,7 @@ impl Participant {
             self.doubts.insert(txn, Doubt::new(cx.monotonic(), recovering));
             out.emit(Fact::FoundPrepared { txn });
             self.inquire(cx, txn, out);
-            out.set_timer(Alarm::DoubtMax(txn), cx.config().doubt_max);
+            out.set_timer(Alarm::DoubtMax(txn), cx.config().doubt_max());
         }
     }
 
@@ -304,7 +304,7 @@ impl Participant {
             self.unlock(cx, txn, plan, out);
         }
         out.set_timer(Alarm::Doubt(txn), self.inquiry_delay(cx, plan));
-        out.set_timer(Alarm::DoubtMax(txn), cx.config().doubt_max);
+        out.set_timer(Alarm::DoubtMax(txn), cx.config().doubt_max());
     }
 
     /// Votes no, or aborts as the last agent, or rejects a pre-commit.

@@ -111,7 +111,7 @@ impl Invariant<Server> for LookupsComplete {
         if recovery.phase == Phase::Begins {
             self.begin(recovery);
         }
-        if !self.watch.is_due_unless(recovery, suspension) {
+        if !self.watch.judges(recovery, &suspension) {
             return Ok(());
         }
         self.exercised += self.due_count;

@@ -48,7 +48,7 @@ impl Invariant<Node> for Convergence {
 
     fn recovery(&mut self, recovery: &Recovery<'_, Node>) -> Result<(), Violation> {
         let has_tried = |shard| self.attempts.are_exhausted(shard, recovery.config());
-        if !self.watch.is_due_unless(recovery, |it| suspension(it, has_tried)) {
+        if !self.watch.judges(recovery, &|it| suspension(it, has_tried)) {
             return Ok(());
         }
         self.recoveries += 1;

@@ -132,7 +132,7 @@ impl Invariant<LockNode> for ClientsReconnect {
                 self.clients.extend(clients.map(|client| (client, requests)));
             }
         }
-        if !self.watch.is_due_unless(recovery, |it| obstacle(it, &self.leaders)) {
+        if !self.watch.judges(recovery, &|it| obstacle(it, &self.leaders)) {
             return Ok(());
         }
         for (client, requests) in self.clients.iter() {

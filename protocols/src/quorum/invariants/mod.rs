@@ -23,13 +23,13 @@ use crate::kit::time_bounds::{Delays, Replies};
 use crate::kit::{
     Checked, ClientTimes, FactInvariant, LINEARIZABILITY, LinearizableHistory, OPERATIONS_SUCCEED,
     OperationsSucceed, REGULARITY, REQUESTS_ANSWERED, RecoveringService, RegularHistory,
-    RequestsAnswered, copyable, copyable_fact, copyable_recovery, impairment, to_u64,
+    RequestsAnswered, conditional, copyable, copyable_fact, copyable_recovery, impairment, to_u64,
 };
 use crate::quorum::server::Replica;
 use causes::{Binding, WithCauses};
 pub use convergence::Convergence;
 use endings::ValidEndings;
-use partial::WithPartialWrites;
+use partial::PartialWrites;
 use repairs::WithRepairs;
 
 /// The description of [`Convergence`].
@@ -61,8 +61,8 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<QuorumNode>>> {
         copyable_fact::<_, VersionUniqueness>(),
         copyable(WithCauses::new(RegularHistory::default(), Binding::Writes)),
         copyable(WithCauses::new(linearizable, Binding::WritesAndReads)),
-        copyable(WithPartialWrites::<RequestsAnswered<_>>::default()),
-        copyable(WithPartialWrites::<OperationsSucceed<_>>::default()),
+        conditional::<_, PartialWrites>(copyable(RequestsAnswered::default())),
+        conditional::<_, PartialWrites>(copyable(OperationsSucceed::default())),
         Box::new(WithRepairs::new(copyable_recovery::<_, Convergence>())),
         copyable(ValidEndings::default()),
     ]

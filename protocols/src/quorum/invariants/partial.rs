@@ -2,21 +2,19 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Ending, Invariant, Key, Look, Operation, Phase, Reads, Recovery, Violation};
+use sim_engine::{Ending, Key, Operation, Phase, Recovery};
 
 use super::recovered;
-use crate::kit::{reply_limit, to_u64};
+use crate::kit::{Precondition, reply_limit, to_u64};
 use crate::quorum::QuorumNode;
-use crate::quorum::config::{self, QuorumConfig};
+use crate::quorum::config;
 use crate::quorum::roles::replicas;
 
 const PARTIAL_WRITE: &str =
     "after a partial write, a read that waits for W equal copies never ends";
 
-/// A liveness property with that known limit.
 #[derive(Clone, Debug, Default)]
-pub(super) struct WithPartialWrites<I> {
-    property: I,
+pub(super) struct PartialWrites {
     /// The keys that have had a partial write at a check of this recovery.
     partial: BTreeSet<Key>,
 }
@@ -36,7 +34,7 @@ fn partial_writes(recovery: &Recovery<'_, QuorumNode>) -> BTreeSet<Key> {
     keys
 }
 
-impl<I> WithPartialWrites<I> {
+impl PartialWrites {
     /// Returns `true` if reads of those keys have got no result in the recovery, and nothing else.
     fn explains(&self, recovery: &Recovery<'_, QuorumNode>) -> bool {
         let late = recovery.window.since + reply_limit(recovery);
@@ -60,35 +58,17 @@ impl<I> WithPartialWrites<I> {
     }
 }
 
-impl<I: Invariant<QuorumNode>> Invariant<QuorumNode> for WithPartialWrites<I> {
-    fn name(&self) -> &'static str {
-        self.property.name()
-    }
-
-    fn reads(&self, _: &QuorumConfig) -> Reads {
-        Reads::NOTHING
-    }
-
-    fn look(&mut self, _: &Look<'_, QuorumNode>) -> Result<(), Violation> {
-        Ok(())
-    }
-
-    fn recovery(&mut self, recovery: &Recovery<'_, QuorumNode>) -> Result<(), Violation> {
+impl Precondition<QuorumNode> for PartialWrites {
+    fn recovery(&mut self, recovery: &Recovery<'_, QuorumNode>) {
         if recovery.phase == Phase::Begins {
             self.partial.clear();
         }
         if recovery.config().reads == config::Reads::Confirmed {
             self.partial.extend(partial_writes(recovery));
         }
-        let result = self.property.recovery(recovery);
-        result.map_err(|violation| violation.exempt_if(self.explains(recovery), PARTIAL_WRITE))
     }
 
-    fn suspension_reason(&self) -> Option<&str> {
-        self.property.suspension_reason()
-    }
-
-    fn exercised(&self) -> u64 {
-        self.property.exercised()
+    fn known_limit(&self, recovery: &Recovery<'_, QuorumNode>) -> Option<&'static str> {
+        self.explains(recovery).then_some(PARTIAL_WRITE)
     }
 }

@@ -1,6 +1,6 @@
 //! Liveness properties: the progress of Raft after a majority has recovered.
 
-use sim_engine::{Instant, Invariant, Look, NodeId, Phase, Reads, Violation};
+use sim_engine::{Excuse, Instant, Invariant, Look, NodeId, Phase, Reads, Violation};
 
 use super::conditions::{Recovery, common_prefix, latest_members, no_election, unstable_leader};
 use super::entry_mut;
@@ -82,7 +82,7 @@ impl Invariant<RaftNode> for ElectionLiveness {
         }
         let is_followed = |id| self.allegiances.is_followed(recovery.memory(id));
         self.has_leader |= recovery.node_list().ids().any(is_followed);
-        if !self.watch.is_due_unless(recovery, no_election) {
+        if !self.watch.judges(recovery, &no_election) {
             return Ok(());
         }
         self.exercised += 1;
@@ -132,8 +132,6 @@ pub(super) struct FollowersCatchUp {
     configuration: Vec<NodeId>,
     members: Vec<Member>,
     allegiances: Allegiances,
-    /// Why a member that is still receiving entries cannot have all of them yet.
-    backlog: Option<String>,
     exercised: u64,
 }
 
@@ -142,7 +140,6 @@ impl FollowersCatchUp {
         self.target = self.committed;
         self.configuration = Server::members(recovery);
         self.allegiances = Allegiances::default();
-        self.backlog = None;
         self.has_committed = false;
         let lengths = self.configuration.iter().map(|id| recovery.durable(*id).log.last_index());
         let no_op = lengths.max().unwrap_or(0) + 1;
@@ -214,7 +211,7 @@ impl FollowersCatchUp {
             || self.allegiances.is_followed(recovery.memory(id))
     }
 
-    fn check(&mut self, member: &Member, recovery: &Recovery<'_>) -> Result<(), Violation> {
+    fn check(&self, member: &Member, recovery: &Recovery<'_>) -> Result<(), Violation> {
         // A learner is no part of the conditions for an election.
         let is_connected = |other: &Member| recovery.are_connected(member.id, other.id);
         let is_well = recovery.is_well(member.id) && self.members.iter().all(is_connected);
@@ -227,8 +224,7 @@ impl FollowersCatchUp {
         let why = if server.commit < self.target {
             let own = Self::slow_transfer(member, member.backlog, recovery);
             if let Some(why) = own.or_else(|| self.slow_first_commit(recovery)) {
-                self.backlog = Some(why);
-                return Ok(());
+                recovery.excuse(Excuse::Time(why));
             }
             format!("{name} has not learned that log index {} is committed", self.target)
         } else if self.allegiances.0.is_empty() || self.has_rejoined(member.id, recovery) {
@@ -271,18 +267,16 @@ impl Invariant<RaftNode> for FollowersCatchUp {
         let has_changed = Server::members(recovery) != self.configuration;
         let change = || "the configuration changed during the recovery".to_owned();
         let suspension =
-            |_: &Recovery<'_>| unstable_leader(recovery).or_else(|| has_changed.then(change));
-        if !self.watch.is_due_unless(recovery, suspension) {
+            |it: &Recovery<'_>| unstable_leader(it).or_else(|| has_changed.then(change));
+        if !self.watch.judges(recovery, &suspension) {
             return Ok(());
         }
-        let result =
-            self.members.clone().iter().try_for_each(|member| self.check(member, recovery));
-        self.exercised += u64::from(result.is_err() || self.backlog.is_none());
-        result
+        self.exercised += 1;
+        self.members.iter().try_for_each(|member| self.check(member, recovery))
     }
 
     fn suspension_reason(&self) -> Option<&str> {
-        self.backlog.as_deref().or_else(|| self.watch.suspension_reason())
+        self.watch.suspension_reason()
     }
 
     fn exercised(&self) -> u64 {

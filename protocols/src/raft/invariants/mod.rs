@@ -24,7 +24,7 @@ mod timing;
 
 pub(crate) use timing::Timing;
 
-use chance::UnlessUnlucky;
+use chance::Elections;
 use commands::CommandsTakeEffect;
 use commits::{CurrentTermCommit, Durability, ExactlyOnce};
 use elections::{VoteGranting, VoteUniqueness};
@@ -43,8 +43,8 @@ use sim_engine::{Invariant, InvariantInfo, Look, NodeId};
 use super::RaftNode;
 use crate::kit::{
     ElectionSafety, FactInvariant, LINEARIZABILITY, LeaderCompleteness, OPERATIONS_SUCCEED,
-    OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered, StateMachineSafety, copyable,
-    copyable_fact, liveness, safety,
+    OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered, StateMachineSafety, conditional,
+    copyable, copyable_fact, liveness, safety,
 };
 use crate::raft::server::Server;
 
@@ -159,19 +159,24 @@ pub(crate) const OF_GROUP: &[Constructor] = &[
     with_default::<CommittedLogAppendOnly>,
     copyable_fact::<_, CurrentTermCommit>,
     copyable_fact::<_, ExactlyOnce>,
-    with_default::<UnlessUnlucky<ElectionLiveness>>,
-    with_default::<UnlessUnlucky<RequestsAnswered<_>>>,
-    with_default::<UnlessUnlucky<FollowersCatchUp>>,
+    with_elections::<ElectionLiveness>,
+    with_elections::<RequestsAnswered<_>>,
+    with_elections::<FollowersCatchUp>,
     with_default::<NoDisruptiveRejoin>,
     with_default::<IsolatedLeaderStepsDown>,
     with_default::<TermBeginsWithElection>,
     with_default::<VoteGranting>,
     copyable_fact::<_, QuorumOverlap>,
     with_default::<NoStaleReads>,
-    with_default::<UnlessUnlucky<OperationsSucceed<_>>>,
+    with_elections::<OperationsSucceed<_>>,
     with_default::<LeaderIsKept>,
     with_default::<RefusalsHaveCause>,
 ];
+
+fn with_elections<I: Invariant<RaftNode> + Clone + Default + 'static>()
+-> Box<dyn Invariant<RaftNode>> {
+    conditional::<_, Elections>(with_default::<I>())
+}
 
 /// Creates all invariants for a run.
 pub(super) fn all() -> Vec<Box<dyn Invariant<RaftNode>>> {

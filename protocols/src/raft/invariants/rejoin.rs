@@ -5,6 +5,7 @@ use sim_engine::{Delivery, Invariant, Look, Moment, NodeId, Phase, Reads, Violat
 use super::conditions::{Recovery, latest_members, unstable_leader};
 use super::contacts::{Contact, Contacts, keeps_time, timeouts_before};
 use super::server;
+use super::timing::Timing;
 use crate::kit::RecoveryWatch;
 use crate::raft::config::{Profile, RaftConfig};
 use crate::raft::facts::{Fact, Upkeep};
@@ -141,8 +142,10 @@ impl Invariant<RaftNode> for NoDisruptiveRejoin {
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_>) -> Result<(), Violation> {
-        let is_due = self.watch.is_due_unless(recovery, unstable_leader);
-        if recovery.phase == Phase::Begins && is_checked(recovery.config()) {
+        let is_due = self.watch.judges(recovery, &unstable_leader);
+        // A late reply to an old PreVote can start an election at any time.
+        let is_timely = Timing::of(recovery).obstacle_to_elections().is_none();
+        if recovery.phase == Phase::Begins && is_checked(recovery.config()) && is_timely {
             self.leader_term = self.leader_term(recovery);
         }
         if self.watch.suspension_reason().is_some() {

@@ -10,7 +10,7 @@ use super::mutants::ASK_UPDATES_MAP;
 use super::reshard::Resharding;
 use crate::kit::{ClientOptions, Next, Pending, Router, Servers};
 use crate::redis::admin::Admin;
-use crate::redis::client::{command, ending};
+use crate::redis::client::{Dialing, command, ending};
 use crate::redis::message::Message;
 use crate::redis::roles::{Port, RedisRole, servers};
 use crate::redis::state::Reply;
@@ -31,6 +31,7 @@ pub struct ClusterConnections {
     seeds: Servers,
     keeps_contact: bool,
     connected: BTreeSet<NodeId>,
+    pub(in crate::redis) dialing: Dialing,
     /// The last node that did not reply.
     silent: Option<NodeId>,
     attempt: Option<Attempt>,
@@ -55,6 +56,7 @@ impl Router<Instance> for ClusterConnections {
             seeds: Servers::new(servers(cx.node_list()).collect(), contact, keeps_contact),
             keeps_contact,
             connected: BTreeSet::new(),
+            dialing: Dialing::new(cx, options, 1),
             silent: None,
             attempt: None,
             redirects: 0,
@@ -70,6 +72,7 @@ impl Router<Instance> for ClusterConnections {
                 self.seeds.advance();
             }
         }
+        self.dialing.end();
         self.seeds.begin();
         let owner = self.map.owner(slot_of(pending.request.key()));
         let owner = if owner != self.silent && !self.keeps_contact { owner } else { None };
@@ -81,9 +84,13 @@ impl Router<Instance> for ClusterConnections {
         let Some(attempt) = self.attempt.as_mut().filter(|it| !it.is_sent) else { return };
         let RedisRole::Client(settings) = &cx.node_spec().role else { return };
         if !self.connected.contains(&attempt.to) {
-            out.dial(attempt.to, Port::Commands);
+            if self.dialing.node() != Some(attempt.to) || !self.dialing.is_waiting(cx) {
+                out.dial(attempt.to, Port::Commands);
+                self.dialing.begin(cx, attempt.to);
+            }
             return;
         }
+        self.dialing.end();
         let mut command =
             command(&pending.request.operation, cx.id().number().into(), settings.value_bytes);
         if attempt.is_asking {

@@ -135,9 +135,20 @@ pub struct RedisConfig {
     /// Time after which a client without a connection tries again.
     #[setting(default = 100ms, random("20ms", "300ms"))]
     pub client_retry: Duration,
+    /// How long a client waits for a connection, or for the reply of a Sentinel, before it tries
+    /// again. At least `client_retry`. Default: as long as the network needs without faults.
+    #[setting(fixed = "its default follows the drawn delays")]
+    pub client_connect_timeout: Option<Duration>,
     /// Time until a client gives up; the outcome of its operation is then unknown.
     #[setting(default = 1s, random("400ms", "5s"))]
     pub client_give_up: Duration,
+}
+
+impl RedisConfig {
+    /// The connect timeout of a client with this `retry`, for an attempt that can take `need`.
+    pub(super) fn connect_timeout(&self, retry: Duration, need: Duration) -> Duration {
+        self.client_connect_timeout.unwrap_or(need + Duration::nanos(1)).max(retry)
+    }
 }
 
 /// The settings of all Sentinels.

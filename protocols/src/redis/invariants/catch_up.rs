@@ -3,7 +3,7 @@
 use sim_engine::{DiskSpec, Duration, Link, NodeId, NodeList, Recovery, Violation};
 
 use super::server;
-use crate::kit::{RecoveryInvariant, connection_fault, node_fault};
+use crate::kit::{RecoveryInvariant, connection_fault, node_fault, to_u64};
 use crate::redis::config::{AppendFsync, RedisConfig, transfer_time};
 use crate::redis::own_config::Extremes;
 use crate::redis::roles::{RedisRole, servers};
@@ -85,30 +85,43 @@ impl RecoveryInvariant<RedisNode> for ReplicasCatchUp {
     }
 
     fn check(&self, recovery: &Recovery<'_, RedisNode>) -> Result<u64, Violation> {
-        let mut exercised = 0;
-        let times = Times::of(recovery);
-        for node in recovery.node_list().ids() {
-            let Some(link) = server(recovery.memory(node)).and_then(|server| server.master())
-            else {
-                continue;
-            };
-            let Some(level) = level_of(recovery, node) else { continue };
-            let need = times.at_level(level);
-            exercised += 1;
-            let down_for = recovery.machine(node).time_of_day.since(link.down_since());
-            let down_for = down_for.min(recovery.at.since(recovery.window.since));
-            if !link.is_up() && down_for >= need {
-                let name = |node| recovery.node_list().name(node);
-                let why = format!(
-                    "{} does not receive the stream of {} {need} after the recovery",
-                    name(node),
-                    name(link.node())
-                );
-                return Err(Violation::new(why, []));
-            }
-        }
-        Ok(exercised)
+        let replicas =
+            servers(recovery.node_list()).filter(|node| level_of(recovery, *node) > Some(0));
+        let Some(Unconnected { replica, master, since }) = unconnected(recovery).next() else {
+            return Ok(to_u64(replicas.count()));
+        };
+        let [replica, master] = [replica, master].map(|node| recovery.node_list().name(node));
+        let why =
+            format!("{replica} does not receive the stream of {master} {since} after the recovery");
+        Err(Violation::new(why, []))
     }
+}
+
+/// A replica without the stream of its master.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Unconnected {
+    pub(super) replica: NodeId,
+    pub(super) master: NodeId,
+    since: Duration,
+}
+
+/// The replicas whose links have been down for as long as a synchronization can take. If the
+/// recovery is shorter than that, each link that is down counts.
+pub(super) fn unconnected(recovery: &Recovery<'_, RedisNode>) -> impl Iterator<Item = Unconnected> {
+    let times = Times::of(recovery);
+    let length = recovery.at.since(recovery.window.since);
+    servers(recovery.node_list()).filter_map(move |replica| {
+        let link = server(recovery.memory(replica))?.master().filter(|link| !link.is_up())?;
+        let need = times.at_level(level_of(recovery, replica)?);
+        let down_for = recovery.machine(replica).time_of_day.since(link.down_since());
+        let found = Unconnected { replica, master: link.node(), since: need.min(length) };
+        (length < need || down_for >= need).then_some(found)
+    })
+}
+
+/// The longest time of one attempt to synchronize.
+pub(super) fn synchronization_time(recovery: &Recovery<'_, RedisNode>) -> Duration {
+    Times::of(recovery).synchronization
 }
 
 /// Returns a state of a server that no end of faults corrects. `commands-take-effect` requires that

@@ -15,6 +15,7 @@ mod lag;
 mod losses;
 mod moves;
 mod offsets;
+mod overflows;
 mod prefix;
 mod replies;
 mod self_reported;
@@ -42,7 +43,7 @@ use super::server::Server;
 use super::{Fact, Instance, RedisConfig, RedisNode};
 use crate::kit::{
     FactInvariant, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered,
-    each_fact, each_recovery,
+    conditional, each_fact, each_recovery,
 };
 
 pub(super) const ACKNOWLEDGED_WRITES: InvariantInfo = InvariantInfo {
@@ -114,7 +115,7 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
         Box::new(BoundedLag::default()),
         Box::new(wait::WaitReplies::default()),
         Box::new(AcknowledgedWrites::default()),
-        each_recovery::<_, ReplicasCatchUp>(),
+        conditional::<_, overflows::Overflows>(each_recovery::<_, ReplicasCatchUp>()),
         Box::new(CommandsTakeEffect::default()),
     ]
 }

@@ -49,7 +49,8 @@ pub(in crate::redis) fn check_patience(
         // The question to a Sentinel follows the connection within the same attempt.
         let attempt = if client.asks_sentinels { round_trip.times(2) } else { round_trip };
         let wait = client.wait.map_or(Duration::ZERO, |_| round_trip.times(2));
-        if attempt > times.client_retry || search + wait > times.client_give_up {
+        let patience = config.connect_timeout(times.client_retry, attempt);
+        if attempt > patience || search + wait > times.client_give_up {
             return Err("a reply may need longer than a client waits");
         }
     }
@@ -100,7 +101,8 @@ fn impatience(recovery: &Recovered<'_>, client: &ClientSettings) -> Option<Strin
     // Without enough replicas, the outcome of each write is unknown: no reply counts.
     let awaited = client.wait.filter(|wait| wait.replicas > 0);
     let replicas = awaited.map(|_| time_to_reach_master(recovery) + times.client_give_up);
-    too_slow("a connection", round_trip, times.client_retry)
+    let patience = recovery.config().connect_timeout(times.client_retry, round_trip);
+    too_slow("a connection", round_trip, patience)
         .or_else(|| too_slow("an operation", search + sync + wait, times.client_give_up))
         .or_else(|| too_slow("a reply", times.client_give_up.times(2), reply_limit(recovery)))
         .or_else(|| too_slow("WAIT", confirmation, limit?))

@@ -3,7 +3,7 @@
 use sim_engine::{Event, LinkId, Row};
 
 use crate::kit::{ClientOptions, Connection, Next, Pending, Router, Servers};
-use crate::redis::client::SingleConnection;
+use crate::redis::client::{Dialing, SingleConnection};
 use crate::redis::message::Message;
 use crate::redis::roles::{Port, sentinels};
 use crate::redis::state::{Command, Query, Reply};
@@ -18,7 +18,8 @@ pub struct MasterConnection {
     sentinels: Servers,
     questions: Option<Connection<Port, Message>>,
     subscription: Option<Connection<Port, Message>>,
-    is_asking: bool,
+    /// The question without a reply, which can need a connection first.
+    question: Dialing,
     /// The master, until the client connects to it.
     address: Option<NodeId>,
 }
@@ -30,7 +31,7 @@ impl Router<Instance> for MasterConnection {
             sentinels: Servers::new(sentinels(cx.node_list()).collect(), options.contact, false),
             questions: None,
             subscription: None,
-            is_asking: false,
+            question: Dialing::new(cx, options, 2),
             address: None,
         }
     }
@@ -48,8 +49,8 @@ impl Router<Instance> for MasterConnection {
         } else if let Some(master) = self.address.take() {
             self.server.select(master);
             self.server.send(cx, pending, out);
-        } else {
-            self.ask(out);
+        } else if !self.server.dialing.is_waiting(cx) && !self.question.is_waiting(cx) {
+            self.ask(cx, out);
         }
     }
 
@@ -64,7 +65,8 @@ impl Router<Instance> for MasterConnection {
             Event::Received {
                 message: Message::Reply { reply: Reply::Address(it), .. }, ..
             } => {
-                (self.is_asking, self.address) = (false, Some(it));
+                self.question.end();
+                self.address = Some(it);
                 Next::Send
             }
             Event::Received { message: Message::SwitchMaster(master), .. } => {
@@ -87,9 +89,14 @@ impl Router<Instance> for MasterConnection {
 }
 
 impl MasterConnection {
+    /// The Sentinel or the server that the client tries to reach.
+    pub(in crate::redis) fn dialed(&self) -> Option<NodeId> {
+        self.question.node().or(self.server.dialing.node()).filter(|_| !self.server.is_up())
+    }
+
     /// Asks a Sentinel for the master; the next one if the last question has no reply yet.
-    fn ask(&mut self, out: &mut Out) {
-        if self.is_asking {
+    fn ask(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        if self.question.node().is_some() {
             self.sentinels.advance();
             (self.questions, self.subscription) = (None, None);
         }
@@ -105,7 +112,7 @@ impl MasterConnection {
         let command = Command::Sentinel(Query::MasterAddress);
         let questions = self.questions.get_or_insert_with(|| open(Port::Commands, out));
         questions.send(Message::Command { number: 0, command }, out);
-        self.is_asking = true;
+        self.question.begin(cx, sentinel);
     }
 
     fn came_up(&mut self, link: LinkId<Port>, out: &mut Out) -> bool {
@@ -119,7 +126,7 @@ impl MasterConnection {
         if is_own {
             (self.questions, self.subscription) = (None, None);
             self.sentinels.advance();
-            self.is_asking = false;
+            self.question.end();
         }
         is_own
     }

@@ -91,7 +91,7 @@ impl Invariant<VrrpNode> for OneMaster {
             disturbance(recovery)
                 .or_else(|| too_slow("an election", need, recovery.window.length()))
         };
-        if !self.watch.is_due_unless(recovery, suspension) {
+        if !self.watch.judges(recovery, &suspension) {
             return Ok(());
         }
         self.exercised += 1;

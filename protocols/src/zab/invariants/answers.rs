@@ -154,7 +154,10 @@ impl Invariant<ZabNode> for ServersAnswer {
 
     fn recovery(&mut self, recovery: &Recovery<'_, ZabNode>) -> Result<(), Violation> {
         if recovery.phase != Phase::Ends {
-            self.settled = recovery.at + Duration::nanos(recovery.window.length().as_nanos() / 2);
+            // A recovery that goes on beyond its limit has just reached its second half.
+            let goes_on = recovery.phase == Phase::Changed && !self.watch.is_on();
+            let half = Duration::nanos(recovery.window.length().as_nanos() / 2);
+            self.settled = if goes_on { recovery.at } else { recovery.at + half };
             self.patience = round_trip(recovery).times(ROUND_TRIPS_MAX);
             self.calm = Calm::default();
         }

@@ -5,7 +5,7 @@
 
 use sim_engine::{Duration, Instant, Look, NodeId, Phase, Recovery};
 
-use super::timing::{client_pauses, establishment};
+use super::timing::{client_pauses, establishment_time};
 use crate::kit::too_slow;
 use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
@@ -132,19 +132,14 @@ impl Backoff {
         let since = recovery.window.since;
         let informed = recovered_voters(recovery).map(|id| self.informed_at(id, since)).max()?;
         let silence = Some(informed.since(since)).filter(|silence| *silence > Duration::ZERO)?;
-        too_slow("the next vote", silence + usual_establishment(recovery)?, limit)
+        too_slow("the next vote", silence + establishment_time(recovery.config()), limit)
     }
 }
 
 /// Returns why the pauses of a client leave too little of this time for a new leader, if so.
 pub(super) fn late_client(limit: Duration, recovery: &Recovery<'_, ZabNode>) -> Option<String> {
     let pauses = client_pauses(recovery.config(), recovery.node_list());
-    too_slow("a connection", usual_establishment(recovery)? + pauses, limit)
-}
-
-fn usual_establishment(recovery: &Recovery<'_, ZabNode>) -> Option<Duration> {
-    let link = recovery.usual_link();
-    establishment(recovery.config(), recovery.node_list(), link, recovery.usual_disk()).ok()
+    too_slow("a connection", establishment_time(recovery.config()) + pauses, limit)
 }
 
 fn recovered_voters(recovery: &Recovery<'_, ZabNode>) -> impl Iterator<Item = NodeId> {

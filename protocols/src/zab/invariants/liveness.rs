@@ -1,7 +1,7 @@
 //! Progress after a quorum has recovered.
 
 use sim_engine::{
-    Delivery, Instant, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Phase, Recovery,
+    Delivery, Excuse, Instant, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Recovery,
     Violation,
 };
 
@@ -9,7 +9,9 @@ use super::backoff::Backoff;
 use super::followers::Followers;
 use super::known_epochs::KnownEpochs;
 use super::timing::establishment;
-use crate::kit::{RecoveringService, RecoveryWatch, impairment, liveness, too_slow, with_clients};
+use crate::kit::{
+    RecoveringService, RecoveryWatch, impairment, liveness, reply_limit, too_slow, with_clients,
+};
 use crate::zab::ZabNode;
 use crate::zab::facts::Fact;
 use crate::zab::roles::Ensemble;
@@ -64,8 +66,6 @@ pub struct LeaderEstablished {
     watch: RecoveryWatch,
     followers: Followers,
     backoff: Backoff,
-    /// Why the votes for a leader can still be missing.
-    late_election: Option<String>,
     exercised: u64,
 }
 
@@ -98,25 +98,22 @@ impl Invariant<ZabNode> for LeaderEstablished {
 
     fn recovery(&mut self, recovery: &Recovery<'_, ZabNode>) -> Result<(), Violation> {
         self.backoff.note_recovery(recovery);
-        self.late_election = None;
         if !self.watch.is_due(recovery) {
             return Ok(());
         }
-        if recovery.node_list().ids().any(|id| self.followers.is_established(id, recovery)) {
-            self.exercised += 1;
-            return Ok(());
-        }
-        self.late_election = self.backoff.late_election(recovery.window.length(), recovery);
-        if self.late_election.is_some() {
-            return Ok(());
-        }
         self.exercised += 1;
+        if recovery.node_list().ids().any(|id| self.followers.is_established(id, recovery)) {
+            return Ok(());
+        }
+        if let Some(why) = self.backoff.late_election(recovery.window.length(), recovery) {
+            recovery.excuse(Excuse::Time(why));
+        }
         let why = format!("no leader has a quorum since the recovery at {}", self.watch.since());
         Err(Violation::new(why, [recovery.event]))
     }
 
     fn suspension_reason(&self) -> Option<&str> {
-        self.late_election.as_deref().or_else(|| self.watch.suspension_reason())
+        self.watch.suspension_reason()
     }
 
     fn exercised(&self) -> u64 {
@@ -133,8 +130,6 @@ pub(super) struct ServersRejoin {
     known_epochs: KnownEpochs,
     /// When the last epoch began.
     established: Instant,
-    /// Why a server can still be waiting to repeat its vote.
-    late_vote: Option<String>,
     exercised: u64,
 }
 
@@ -190,9 +185,6 @@ impl Invariant<ZabNode> for ServersRejoin {
 
     fn recovery(&mut self, recovery: &Recovery<'_, ZabNode>) -> Result<(), Violation> {
         self.backoff.note_recovery(recovery);
-        if recovery.phase == Phase::Begins {
-            self.late_vote = None;
-        }
         if !self.watch.is_due(recovery) {
             return Ok(());
         }
@@ -206,26 +198,25 @@ impl Invariant<ZabNode> for ServersRejoin {
         let is_ahead = |id: NodeId| recovery.durable(id).accepted_epoch > epoch;
         let recovered = ensemble.servers().filter(|id| recovery.window.core.contains(id));
         let missing = recovered.filter(|id| !self.has_rejoined(*id, recovery));
-        // The known limit comes last, so that it hides no other server.
-        let (ahead, others): (Vec<NodeId>, Vec<NodeId>) = missing.partition(|id| is_ahead(*id));
-        for id in others.into_iter().chain(ahead) {
-            self.late_vote = self.long_backoff(id, recovery);
-            if self.late_vote.is_none() {
-                self.exercised += 1;
-                let name = recovery.node_list().name(id);
-                let since = self.watch.since();
-                let why = format!("{name} follows no leader, although it recovered at {since}");
-                let violation = Violation::new(why, [recovery.event]);
-                let is_limit = is_ahead(id) && self.known_epochs.was_unaware(leader, epoch);
-                return Err(violation.exempt_if(is_limit, LATER_EPOCH));
-            }
+        // The known limit and the excuse come last, so that they hide no other server.
+        let first =
+            missing.min_by_key(|id| (is_ahead(*id), self.long_backoff(*id, recovery).is_some()));
+        self.exercised += 1;
+        let Some(id) = first else { return Ok(()) };
+        if let Some(why) = self.long_backoff(id, recovery) {
+            // Each new epoch renews the backoff, so that repeated elections would never end it.
+            let is_renewed = self.established > recovery.window.since + reply_limit(recovery);
+            recovery.excuse(if is_renewed { Excuse::NoBound(why) } else { Excuse::Time(why) });
         }
-        self.exercised += u64::from(self.late_vote.is_none());
-        Ok(())
+        let name = recovery.node_list().name(id);
+        let since = self.watch.since();
+        let why = format!("{name} follows no leader, although it recovered at {since}");
+        let is_limit = is_ahead(id) && self.known_epochs.was_unaware(leader, epoch);
+        Err(Violation::new(why, [recovery.event]).exempt_if(is_limit, LATER_EPOCH))
     }
 
     fn suspension_reason(&self) -> Option<&str> {
-        self.late_vote.as_deref().or_else(|| self.watch.suspension_reason())
+        self.watch.suspension_reason()
     }
 
     fn exercised(&self) -> u64 {

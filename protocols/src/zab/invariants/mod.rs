@@ -38,14 +38,15 @@ use discovery::Discovery;
 use expiry::SessionLifetime;
 use liveness::ServersRejoin;
 use moves::MovingSessions;
-use requests::AfterBackoff;
+use requests::Clients;
 use sim_engine::{Invariant, InvariantInfo, InvariantKind};
 use watches::RequestedWatches;
 
 use super::ZabNode;
 use crate::kit::{
     Durability, ElectionSafety, FactInvariant, LeaderCompleteness, OPERATIONS_SUCCEED,
-    OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered, StateMachineSafety, each_fact,
+    OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered, StateMachineSafety, conditional,
+    each_fact,
 };
 
 const fn info(name: &'static str, short: &'static str, statement: &'static str) -> InvariantInfo {
@@ -92,9 +93,9 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<ZabNode>>> {
         Box::<RequestedWatches>::default(),
         Box::<SequentialConsistency>::default(),
         Box::<LeaderEstablished>::default(),
-        Box::<AfterBackoff<RequestsAnswered<_>>>::default(),
+        conditional::<_, Clients>(Box::<RequestsAnswered<_>>::default()),
         Box::<ServersRejoin>::default(),
-        Box::<AfterBackoff<OperationsSucceed<_>>>::default(),
+        conditional::<_, Clients>(Box::<OperationsSucceed<_>>::default()),
         Box::<SessionsEnd>::default(),
         Box::<ServersAnswer>::default(),
     ]

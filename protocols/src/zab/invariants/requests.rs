@@ -1,48 +1,53 @@
-//! Replies to clients after a recovery, unless the votes for a new leader could not arrive in time,
-//! or the client was told to close its session.
+//! Why a client can still lack a reply at the end of a recovery.
 
-use sim_engine::{Instant, Invariant, Look, NodeId, OperationRecord, Recovery, Violation};
+use sim_engine::{Excuse, Instant, Look, NodeId, OperationRecord, Reads, Recovery, Violation};
 
 use super::backoff::{Backoff, late_client};
-use crate::kit::reply_limit;
+use crate::kit::{Precondition, reply_limit};
+use crate::vec_map::VecMap;
+use crate::zab::message::Message;
 use crate::zab::{Call, Command, ZabNode};
 
-#[derive(Debug, Default)]
-pub(super) struct AfterBackoff<I> {
-    requests: I,
+#[derive(Clone, Debug, Default)]
+pub(super) struct Clients {
     backoff: Backoff,
     /// The clients that have had the command `close`. They open no new session by themselves.
     closed: Vec<NodeId>,
-    /// Why a client has waited too long without a violation.
-    excuse: Option<String>,
+    queues: VecMap<NodeId, Queue>,
 }
 
-impl<I> AfterBackoff<I> {
-    /// Returns a reason for suspension if the violation concerns an operation of such a client.
-    fn closed_client(
-        &self,
-        violation: &Violation,
-        recovery: &Recovery<'_, ZabNode>,
-    ) -> Option<String> {
-        let is_witness = |record: &&OperationRecord| {
-            let end = record.ended.as_ref().map(|ended| ended.event);
-            violation.witness.iter().any(|event| *event == record.invoked || Some(*event) == end)
-        };
-        let mut concerned = recovery.history.operations.iter().filter(is_witness);
-        let record = concerned.find(|record| self.closed.contains(&record.client))?;
-        let client = recovery.node_list().name(record.client);
-        Some(format!("{client} was told to close its session"))
-    }
+/// The requests of a session, which its server answers in order.
+#[derive(Clone, Copy, Debug, Default)]
+struct Queue {
+    last_sent: u64,
+    /// When a server has last answered a request that had later ones behind it.
+    advanced_at: Instant,
 }
 
-impl<I: Invariant<ZabNode>> Invariant<ZabNode> for AfterBackoff<I> {
-    fn name(&self) -> &'static str {
-        self.requests.name()
-    }
+/// The client whose operation a failure is about.
+fn client_of(failure: &Violation, recovery: &Recovery<'_, ZabNode>) -> Option<NodeId> {
+    let is_witness = |record: &&OperationRecord| {
+        let end = record.ended.as_ref().map(|ended| ended.event);
+        failure.witness.iter().any(|event| *event == record.invoked || Some(*event) == end)
+    };
+    recovery.history.operations.iter().find(is_witness).map(|record| record.client)
+}
 
-    fn look(&mut self, look: &Look<'_, ZabNode>) -> Result<(), Violation> {
+impl Precondition<ZabNode> for Clients {
+    const READS: Reads = Reads::STEPS;
+
+    fn look(&mut self, look: &Look<'_, ZabNode>) {
         self.backoff.note_step(look);
-        Ok(())
+        for (_, receiver, message) in look.sent() {
+            if let Message::ClientRequest { seq, .. } = message {
+                self.queues.entry(look.node).or_default().last_sent = *seq;
+            } else if let Message::ClientReply { seq, .. } = message
+                && let Some(queue) = self.queues.get_mut(&receiver)
+                && *seq < queue.last_sent
+            {
+                queue.advanced_at = look.at;
+            }
+        }
     }
 
     fn commanded(&mut self, _: Instant, node: NodeId, command: &Command) {
@@ -51,22 +56,24 @@ impl<I: Invariant<ZabNode>> Invariant<ZabNode> for AfterBackoff<I> {
         }
     }
 
-    fn recovery(&mut self, recovery: &Recovery<'_, ZabNode>) -> Result<(), Violation> {
+    fn recovery(&mut self, recovery: &Recovery<'_, ZabNode>) {
         self.backoff.note_recovery(recovery);
-        self.excuse = None;
-        let Err(violation) = self.requests.recovery(recovery) else { return Ok(()) };
+    }
+
+    fn excuse(&self, failure: &Violation, recovery: &Recovery<'_, ZabNode>) -> Option<Excuse> {
+        let client = client_of(failure, recovery)?;
+        let name = recovery.node_list().name(client);
+        if self.closed.contains(&client) {
+            return Some(Excuse::Cause(format!("{name} was told to close its session")));
+        }
         let limit = reply_limit(recovery);
         let late_votes = self.backoff.late_election(limit, recovery);
-        let late = late_votes.or_else(|| late_client(limit, recovery));
-        self.excuse = late.or_else(|| self.closed_client(&violation, recovery));
-        if self.excuse.is_some() { Ok(()) } else { Err(violation) }
-    }
-
-    fn suspension_reason(&self) -> Option<&str> {
-        self.excuse.as_deref().or_else(|| self.requests.suspension_reason())
-    }
-
-    fn exercised(&self) -> u64 {
-        self.requests.exercised()
+        if let Some(why) = late_votes.or_else(|| late_client(limit, recovery)) {
+            return Some(Excuse::Time(why));
+        }
+        let is_advancing = self.queues.get(&client)?.advanced_at >= recovery.window.since + limit;
+        is_advancing.then(|| {
+            Excuse::NoBound(format!("{name} still gets the replies to its earlier requests"))
+        })
     }
 }

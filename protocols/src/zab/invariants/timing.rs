@@ -20,8 +20,12 @@ pub(super) fn establishment(
     if !has_time_for(config, server_count(node_list), round) || link.loss > 0 {
         return Err("messages are too slow or get lost");
     }
-    // The old leader is given up, an attempt to follow another one fails, and the next succeeds.
-    Ok(config.sync_time().times(2) + config.init_time().times(2))
+    Ok(establishment_time(config))
+}
+
+/// The old leader is given up, an attempt to follow another one fails, and the next succeeds.
+pub(super) fn establishment_time(config: &ZabConfig) -> Duration {
+    config.sync_time().times(2) + config.init_time().times(2)
 }
 
 /// Returns the time until all servers have rejoined, or why they need not.

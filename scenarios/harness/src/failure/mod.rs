@@ -264,7 +264,7 @@ impl Failure {
         let seed = self.seed.parse();
         let seed = seed.map_err(|_| Problem::new(format!("invalid seed `{}`", self.seed)))?;
         let prepared = prepare(&self.scenario()?, &self.system, None)?;
-        let names = prepared.invariants.iter().map(|info| info.name);
+        let names = prepared.violable();
         if !names.clone().any(|name| name == self.invariant) {
             let what = format!("`{}` has no invariant `{}`", prepared.protocol, self.invariant);
             return Err(Problem::new(what).hint(crate::document::suggest(&self.invariant, names)));

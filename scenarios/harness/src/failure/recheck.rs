@@ -100,7 +100,8 @@ fn finding(failure: &Failure, outcome: &Outcome, again: Option<Failure>, near: S
             _ => None,
         });
     let own = outcome.invariants.iter().find(|result| result.name == failure.invariant);
-    let status = own.map_or(Status::NotExercised, InvariantResult::status);
+    // Only a run that panics has a result for the assertions of its nodes.
+    let status = own.map_or(Status::Held, InvariantResult::status);
     problem.unwrap_or(match outcome.stopped {
         Stopped::EventLimit | Stopped::MailLimit => Finding::Stopped,
         Stopped::Time | Stopped::Quiet if status == Status::Held || near.held > 0 => Finding::Held,

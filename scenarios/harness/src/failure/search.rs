@@ -96,6 +96,9 @@ fn try_run(candidate: &Failure) -> Tried {
     if violation.is_some() && !is_new_limit && has_same_cause(candidate, &ready) {
         return Tried::Again(Box::new(outcome));
     }
+    if let Some(panic) = outcome.failed_assertion() {
+        return Tried::Panic(panic.why.clone());
+    }
     // Nothing was expected of these runs, so only the safety that their settings guarantee counts.
     let is_guaranteed = |name: &&str| {
         let mut invariants = ready.prepared.invariants.iter();
@@ -106,7 +109,8 @@ fn try_run(candidate: &Failure) -> Tried {
     match other {
         Some(name) => Tried::Other(name, Box::new(outcome)),
         None if is_new_limit => Tried::KnownLimit(Box::new(outcome)),
-        None if status == Some(Status::Held) => Tried::Held,
+        // Only a run that panics has a result for the assertions of its nodes.
+        None if matches!(status, Some(Status::Held) | None) => Tried::Held,
         None => Tried::NotJudged,
     }
 }

@@ -3,10 +3,11 @@
 //! A step that was not executed, a fault without effect and a named invariant that was not
 //! exercised also leave the expectation unmet.
 
-use reports::sweep::Expected;
+use reports::sweep::{Expected, late_sentence};
 use reports::violation_sentence;
 use sim_engine::{Exemption, InvariantResult, Outcome, Status, Stopped, ViolationRecord};
 
+use super::incident::Deviation;
 use super::names::known;
 use super::protocol::Entry;
 use crate::document::{Complaint, Path, quoted};
@@ -136,6 +137,13 @@ impl Expectation {
         }
     }
 
+    /// The properties in `holds` that held only after their time limit.
+    pub(super) fn lateness(&self, outcome: &Outcome) -> Vec<Deviation> {
+        let named = outcome.late().filter(|(name, _)| self.holds().iter().any(|it| it == name));
+        let sentences = named.map(|(name, time)| late_sentence(name, time));
+        sentences.map(|why| Deviation { field: "expect.holds", why }).collect()
+    }
+
     /// The expected result of a sweep.
     pub(crate) fn expected(&self) -> Expected {
         let expect = &self.expect;
@@ -167,21 +175,19 @@ pub fn judge(expectation: &Expectation, outcome: &Outcome) -> Vec<String> {
         [("replies", replies.len()), ("nodes", nodes.len()), ("measurements", measurements.len())];
     let stated = counts.into_iter().filter(|(_, count)| *count > 0);
     let mut unmet = judge_outcome(expectation, outcome);
+    unmet.extend(expectation.lateness(outcome).into_iter().map(|deviation| deviation.why));
     unmet.extend(stated.map(|(field, _)| format!("`expect.{field}` is judged only by `run`")));
     unmet
 }
 
 /// The unmet expectations that an outcome decides.
 pub(super) fn judge_outcome(expectation: &Expectation, outcome: &Outcome) -> Vec<String> {
-    if let Some(limit) = limit(outcome) {
+    let limit = limit(outcome);
+    if limit.is_some() || outcome.failed_assertion().is_some() {
         // What the run has not shown yet could still have come.
         let violated = outcome.invariants.iter().filter(|result| result.violation.is_some());
         let violated = violated.filter_map(|result| judge_invariant(expectation, result, outcome));
-        return [limit]
-            .into_iter()
-            .chain(violated)
-            .chain(forbidden(expectation, outcome))
-            .collect();
+        return limit.into_iter().chain(violated).chain(forbidden(expectation, outcome)).collect();
     }
     let mut unmet = Vec::new();
     // Undecided invariants are reported separately.

@@ -16,6 +16,7 @@ mod lesson;
 mod names;
 mod outline;
 mod own;
+pub(crate) mod panics;
 mod prepared;
 mod protocol;
 mod randomize;

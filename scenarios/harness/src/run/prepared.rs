@@ -4,15 +4,15 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 use sim_engine::{
-    Branch, Duration, Exemption, FaultCount, History, Interception, InvariantInfo, Meaning, Mutant,
-    Outcome, Recording, Topology, Trace,
+    Branch, Duration, Exemption, FaultCount, History, Interception, InvariantInfo, InvariantResult,
+    Meaning, Mutant, Outcome, Recording, Topology, Trace,
 };
 
 use super::incident::{Deviation, Incident, Observer};
 use super::judge::{Expectation, judge_outcome, limit};
 use super::lesson::Lesson;
 use super::protocol::{
-    Built, Delays, Draft, Drawn, Entry, Extent, Facts, Fork, Logs, Runner, Timetable,
+    Built, Delays, Draft, Drawn, Entry, Extent, Facts, Fork, Logs, Runner, Timetable, Variation,
 };
 use super::subjects;
 use crate::check::{Scenario, nodes_of, topology};
@@ -190,6 +190,18 @@ impl Prepared {
         self.figure.unanswered(trace)
     }
 
+    /// The names under which a run can have a violation.
+    #[doc(hidden)]
+    pub fn violable(&self) -> impl Iterator<Item = &'static str> + Clone + use<> {
+        self.invariants.iter().map(|info| info.name).chain([InvariantResult::ASSERTIONS])
+    }
+
+    /// Runs `seed` so that the invariants get all steps, whatever they declare.
+    #[doc(hidden)]
+    pub fn with_every_step(&self, seed: u64) -> Outcome {
+        self.runner.varied(seed, Variation::EveryStep, Recording::Nothing).0
+    }
+
     /// The steps and operations drawn for `seed`.
     #[doc(hidden)]
     pub fn drawn(&self, seed: u64) -> Drawn {
@@ -256,10 +268,12 @@ pub(crate) fn run_with_deviations(
     let recording = extent.recording;
     let (observer, receiver) = prepared.incident.needs_observer().then(Observer::new).unzip();
     let (mut outcome, mut trace) = prepared.runner.run(seed, extent, observer);
-    let evidence = receiver.and_then(|receiver| receiver.try_recv().ok());
-    if evidence.is_some() {
-        outcome.invariants.pop();
+    let has_panicked = outcome.failed_assertion().is_some();
+    if receiver.is_some() {
+        // The observer is the last invariant; only the result of a panic can follow it.
+        outcome.invariants.remove(outcome.invariants.len() - 1 - usize::from(has_panicked));
     }
+    let evidence = receiver.and_then(|receiver| receiver.try_recv().ok());
     // The engine does not know which failures are regular replies.
     if !prepared.refusals.is_empty() && outcome.history.counts().failed > 0 {
         outcome.measurements.unavailable = outcome.longest_outage(&trace, prepared.refusals);
@@ -268,9 +282,10 @@ pub(crate) fn run_with_deviations(
     let evidence = evidence.unwrap_or_default();
     let mut deviations = prepared.incident.deviations(&outcome, &evidence, &trace.node_list);
     // They describe the whole run.
-    if limit(&outcome).is_some() {
+    if limit(&outcome).is_some() || has_panicked {
         deviations.clear();
     }
+    deviations.extend(prepared.expectation.lateness(&outcome));
     let mut unmet = judge_outcome(&prepared.expectation, &outcome);
     unmet.extend(deviations.iter().map(|deviation| deviation.why.clone()));
     if matches!(recording, Recording::Everything) {

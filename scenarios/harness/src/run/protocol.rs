@@ -99,6 +99,8 @@ pub(crate) enum Variation {
     /// The step with this index is replaced by a mark.
     WithoutStep(usize),
     WithoutMutant,
+    /// The invariants get all steps, whatever they declare.
+    EveryStep,
     /// The operations on a key have another value in place of one.
     OtherValue {
         key: Key,

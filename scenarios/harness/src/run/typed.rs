@@ -15,7 +15,7 @@ use super::protocol::{
 };
 use super::steps::{AdminFile, Planned, add_node_steps, moving_steps, plan_chaos, plan_steps};
 use super::workload::Workloads;
-use super::{command_nodes, kills};
+use super::{command_nodes, kills, panics};
 use crate::check::{NodeFile, nodes_path};
 use crate::document::{Complaint, Path, suggest, typed};
 use crate::file::{OperationAtFile, step_of_fault};
@@ -99,6 +99,7 @@ pub fn build_with<P: Protocol + 'static>(
         until: Instant::ZERO + file.duration,
         events_max: file.events_max,
         mutant: draft.mutant,
+        panic_message: if draft.setup.is_none() { Some(panics::latest_message) } else { None },
         config,
         node_list,
     };
@@ -134,6 +135,8 @@ struct Typed<P: Protocol> {
     until: Instant,
     events_max: u64,
     mutant: Option<Mutant>,
+    /// `None` for the servers of a `Cluster`, which reports their panics itself.
+    panic_message: Option<fn() -> String>,
 }
 
 impl<P: Protocol> std::fmt::Debug for Typed<P> {
@@ -150,7 +153,7 @@ impl<P: Protocol> Runner for Typed<P> {
         }
         let mut spec = Spec { invariants, recording: extent.recording, ..self.scheduled(seed) };
         spec.node_list.detailed = extent.detailed;
-        (self.engine.execute)(spec, None)
+        self.execute_checked(spec, None)
     }
 
     fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace) {
@@ -186,6 +189,7 @@ impl<P: Protocol> Runner for Typed<P> {
         let mut spec = Spec { invariants: P::invariants(), ..self.scheduled(seed) };
         spec.node_list.interceptions.extend(faults);
         spec.node_list.is_watched = is_watched;
+        spec.node_list.panic_message = self.panic_message;
         Some(self.engine.branch.as_ref()?(spec))
     }
 
@@ -210,6 +214,7 @@ impl<P: Protocol> Runner for Typed<P> {
                 spec.steps[step].lasts = None;
             }
             Variation::WithoutMutant => spec.mutant = None,
+            Variation::EveryStep => spec.node_list.checks_every_step = true,
             Variation::OtherValue { .. } => {
                 for step in &mut spec.steps {
                     if let Action::Client { operation, .. } = &mut step.action {
@@ -219,7 +224,7 @@ impl<P: Protocol> Runner for Typed<P> {
                 spec.operations.iter_mut().for_each(|plan| variation.apply(&mut plan.operation));
             }
         }
-        (self.engine.execute)(spec, None)
+        self.execute_checked(spec, None)
     }
 
     fn forked(&self, seed: u64, fork: Fork<'_>) -> Outcome {
@@ -237,7 +242,7 @@ impl<P: Protocol> Runner for Typed<P> {
         }
         let invariants = P::invariants();
         let spec = Spec { steps, operations, invariants, ..self.spec(seed, fork.until) };
-        (self.engine.execute)(spec, Some((fork.at, fork.seed))).0
+        self.execute_checked(spec, Some((fork.at, fork.seed))).0
     }
 
     fn recovery_time(&self, delays: Delays) -> Result<Duration, &'static str> {
@@ -275,6 +280,17 @@ impl<P: Protocol> Runner for Typed<P> {
 }
 
 impl<P: Protocol> Typed<P> {
+    /// Executes a run in which the panic of a node is a violation.
+    fn execute_checked(
+        &self,
+        mut spec: Spec<P::Node>,
+        reseed: Option<(Instant, u64)>,
+    ) -> (Outcome, Trace) {
+        spec.node_list.panic_message = self.panic_message;
+        let execute = || (self.engine.execute)(spec, reseed);
+        if self.panic_message.is_some() { panics::with_messages(execute) } else { execute() }
+    }
+
     /// The run of one seed without steps, operations and invariants.
     fn spec(&self, seed: u64, until: Instant) -> Spec<P::Node> {
         Spec {

@@ -6,7 +6,6 @@
 
 mod blocks;
 mod budget;
-mod panics;
 mod runner;
 mod sample;
 mod seed;
@@ -15,10 +14,12 @@ mod vary;
 mod verdict;
 mod workers;
 
+pub(crate) use crate::run::panics::{catch, repeat_panic};
+pub use crate::run::panics::{
+    count_as_panic, guarded, panics_are_results, without_swallowed_panics,
+};
 pub use blocks::Kept;
 pub use budget::run_all;
-pub(crate) use panics::{catch, repeat_panic};
-pub use panics::{count_as_panic, guarded, panics_are_results, without_swallowed_panics};
 pub use sample::{demands_gaps, judge_merged};
 pub(crate) use seed::run_seed;
 pub use seed::{FailingSeed, Reason};

@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reports::sweep::{Expected, Operations, Seconds};
+use reports::sweep::{Expected, Operations, Overdue, Seconds};
 use serde::{Deserialize, Serialize};
-use sim_engine::{Exemption, FaultCount, Instant, Outcome, Recording, Status, Stopped, Strict};
+use sim_engine::{
+    Exemption, FaultCount, Instant, InvariantResult, Outcome, Recording, Status, Stopped, Strict,
+};
 
-use super::panics::catch;
+use crate::run::panics::catch;
 use crate::run::{Prepared, run_with_deviations};
 
 /// The result of one seed.
@@ -64,6 +66,12 @@ pub(crate) struct Ended {
     pub(crate) steps_in_vain: Vec<u32>,
     /// What its random settings may violate, and its exempt violations.
     pub(crate) exempt: Vec<Exemption>,
+    /// The liveness property that was late by most.
+    pub(crate) late: Option<Overdue>,
+    /// The liveness properties that have failed until the recovery was given up.
+    pub(crate) unrecovered: Vec<Overdue>,
+    /// True if a liveness property has failed, and has no verdict.
+    pub(crate) has_excused_failure: bool,
     /// The conditions of a strict seed.
     pub(crate) strict: Option<&'static Strict>,
 }
@@ -102,7 +110,7 @@ pub(crate) fn run_seed(prepared: &Prepared, seed: u64) -> SeedResult {
 impl From<&Outcome> for Ended {
     fn from(outcome: &Outcome) -> Self {
         let counts = outcome.history.counts();
-        let find_violation = |invariant: &sim_engine::InvariantResult| {
+        let find_violation = |invariant: &InvariantResult| {
             let violation = invariant.violation.as_ref()?;
             Some(Breach {
                 invariant: invariant.name,
@@ -111,7 +119,18 @@ impl From<&Outcome> for Ended {
                 limit: violation.exemption,
             })
         };
+        let overdue = |result: &InvariantResult| {
+            let why = result.suspended.clone().unwrap_or_default();
+            Some(Overdue::of_seed(outcome.seed, result.name, outcome.overtime(result.name)?, why))
+        };
+        let with = |status| outcome.invariants.iter().filter(move |it| it.status() == status);
         Self {
+            late: with(Status::Held).filter_map(overdue).max_by_key(|late| late.longest_ms),
+            unrecovered: with(Status::Suspended)
+                .filter(|it| it.is_undecided)
+                .filter_map(overdue)
+                .collect(),
+            has_excused_failure: with(Status::Suspended).any(|it| overdue(it).is_some()),
             digest: outcome.digest.0,
             invariants: outcome.invariants.iter().map(|p| (p.name, p.status())).collect(),
             violation: outcome.invariants.iter().filter_map(find_violation).collect(),
@@ -139,6 +158,7 @@ impl SeedResult {
     /// The record of the seed, unless it has passed.
     pub(crate) fn failing(&self, expect: &Expected, duration: Duration) -> Option<FailingSeed> {
         let (result, names) = match &self.end {
+            Ok(ended) if ended.panic().is_some() => (Reason::Panicked, Vec::new()),
             Ok(ended) => ended.reason(expect)?,
             Err(Abort::Panic(_)) => (Reason::Panicked, Vec::new()),
             Err(Abort::Timeout(_)) => (Reason::Timeout, Vec::new()),
@@ -148,6 +168,11 @@ impl SeedResult {
 }
 
 impl Ended {
+    /// The panic of a node that has ended the run.
+    pub(crate) fn panic(&self) -> Option<&Breach> {
+        self.violation.iter().find(|breach| breach.invariant == InvariantResult::ASSERTIONS)
+    }
+
     fn reason(&self, expect: &Expected) -> Option<(Reason, Vec<String>)> {
         let with = |status| {
             self.invariants.iter().filter(move |it| it.1 == status).map(|it| it.0.to_owned())

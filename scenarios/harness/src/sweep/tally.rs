@@ -7,14 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use protocols_kit::{LINEARIZABILITY, REQUESTS_ANSWERED};
 use reports::sweep::{
-    Aborted, Exempt, Expected, FORMAT, FaultTally, InvariantTally, Judgment, Operations, Seconds,
-    Seeds, StepTally, SweepSummary, Timing, Violated, append,
+    Aborted, Exempt, Expected, FORMAT, FaultTally, Further, InvariantTally, Judgment, Operations,
+    Seconds, Seeds, StepTally, SweepSummary, Timing, Violated, append,
 };
-use sim_engine::{DigestHasher, Exemption, InvariantInfo, Status};
+use sim_engine::{DigestHasher, Exemption, Fault, InvariantInfo, InvariantKind, Status};
 
 use super::Sweep;
 use super::seed::{Abort, Breach, Ended, SeedResult, is_allowed};
-use crate::file::RECOVERY_ACTIONS;
+use crate::file::{ActionFile, RECOVERY_ACTIONS, StepFile};
 use crate::run::Prepared;
 
 /// The invariant about clients of a system that promises no consistency of reads.
@@ -86,7 +86,8 @@ fn expected(sweep: &Sweep<'_>, prepared: &Prepared) -> Expected {
     if file.chaos.is_some() && prepared.has_clients && expected.holds.is_empty() {
         let is_idle = file.workload.is_empty() && file.operations.is_empty();
         // Reads do not exercise the last one, and are a valid workload.
-        let of_clients = [LINEARIZABILITY.name, REQUESTS_ANSWERED.name].into_iter();
+        let of_recovery = has_recovery(sweep).then_some(REQUESTS_ANSWERED.name);
+        let of_clients = [LINEARIZABILITY.name].into_iter().chain(of_recovery);
         let mut of_clients = of_clients.chain(is_idle.then_some(WRITES_SURVIVE));
         let demanded = of_clients.find(|name| {
             prepared.invariants.iter().any(|info| info.name == *name)
@@ -95,6 +96,15 @@ fn expected(sweep: &Sweep<'_>, prepared: &Prepared) -> Expected {
         expected.holds.extend(demanded.map(str::to_owned));
     }
     expected
+}
+
+/// True if the runs check liveness properties after their faults.
+fn has_recovery(sweep: &Sweep<'_>) -> bool {
+    let file = &sweep.scenario.file;
+    let is_timed = |step: &StepFile| matches!(&step.action, ActionFile::Fault(Fault::Recover(it)) if it.within.is_some());
+    sweep.randomizes
+        || file.chaos.as_ref().is_some_and(|chaos| chaos.within.is_some())
+        || file.steps.iter().any(is_timed)
 }
 
 /// The summary of consecutive seeds.
@@ -151,8 +161,13 @@ fn of_seed(
         })
         .collect();
     one.exempt = exempt(ended);
-    let is_excused = one.exempt.iter().any(|exempt| exempt.violated > 0);
-    one.add_strict_and_excused(u64::from(ended.strict.is_some()), u64::from(is_excused));
+    one.add_further(further(sweep, &one, ended));
+    one.panicked = ended.panic().map(|panic| Aborted {
+        seeds: 1,
+        first_seed: seed,
+        message: panic.why.clone(),
+        command,
+    });
     one.milestones.extend(ended.milestones.iter().map(|(name, n)| ((*name).to_owned(), *n)));
     add_faults(&mut one, ended);
     one.operations = ended.operations;
@@ -167,6 +182,21 @@ fn of_seed(
     digest.word(ended.digest);
     one.digest = digest.digest().to_string();
     one
+}
+
+/// The counts of a seed that `one`, its summary, has no fields for.
+fn further(sweep: &Sweep<'_>, one: &SweepSummary, ended: &Ended) -> Further {
+    let is_excused = ended.has_excused_failure || one.exempt.iter().any(|it| it.violated > 0);
+    let has_liveness = one.invariants.iter().any(|it| it.kind == InvariantKind::Liveness.word());
+    let is_unchecked = sweep.scenario.file.chaos.is_some() && has_liveness && !has_recovery(sweep);
+    let mut unrecovered = ended.unrecovered.iter();
+    let mut further = Further::default();
+    further.strict_seeds = u64::from(ended.strict.is_some());
+    further.excused_seeds = u64::from(is_excused);
+    further.unchecked_recoveries = u64::from(is_unchecked);
+    further.late.clone_from(&ended.late);
+    further.unrecovered = unrecovered.find(|it| !is_allowed(&one.expect, &it.invariant)).cloned();
+    further
 }
 
 /// What the random settings of a seed may violate.

@@ -82,6 +82,9 @@ fn undecided(sweep: &SweepSummary) -> Vec<String> {
     let run = count(sweep.seeds.run, "seed");
     let open = sweep.invariants.iter().filter(|invariant| invariant.undecided > 0);
     let mut sentences: Vec<String> = open.map(|tally| sweep.undecided_sentence(tally)).collect();
+    if sweep.has_unjudged_failure() {
+        sentences.extend(sweep.unrecovered_seeds());
+    }
     if sweep.limited > 0 {
         let n = sweep.limited;
         sentences.push(format!("{n} of {run} stopped at the limit of events"));
@@ -93,7 +96,7 @@ fn undecided(sweep: &SweepSummary) -> Vec<String> {
 fn in_every_seed(sweep: &SweepSummary) -> Vec<String> {
     let run = count(sweep.seeds.run, "seed");
     let mut unmet = Vec::new();
-    if let Some(panic) = &sweep.panicked {
+    if let Some(panic) = sweep.unexplained_panic() {
         let n = panic.seeds;
         let seed = panic.first_seed;
         unmet.push(format!(

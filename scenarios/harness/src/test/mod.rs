@@ -16,7 +16,6 @@ pub use verdict::TestError;
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::sync::Once;
 use std::sync::{Arc, OnceLock};
 
 use reports::sweep::SweepSummary;
@@ -25,10 +24,9 @@ use crate::check::Scenario;
 use crate::document::Problem;
 use crate::failure::CARGO_TEST;
 use crate::output::command;
+use crate::run::panics::catch_panics;
 use crate::run::prepare;
-use crate::sweep::{
-    Extent, FailingSeed, Kept, Reason, Sweep, Workers, guarded, panics_are_results,
-};
+use crate::sweep::{Extent, FailingSeed, Kept, Reason, Sweep, Workers, guarded};
 use inspection::Depth;
 use minimize::Minimizer;
 use verdict::Results;
@@ -254,11 +252,6 @@ fn test_command() -> String {
     format!("{CARGO_TEST}{profile}{}", selection.unwrap_or_default())
 }
 
-fn catch_panics() {
-    static HOOK: Once = Once::new();
-    HOOK.call_once(panics_are_results);
-}
-
 /// Prints what a test that passes has to say. `cargo test -- --show-output` shows it.
 #[expect(clippy::print_stderr, reason = "the test harness captures this macro")]
 pub(crate) fn note(subject: &str, sentence: &str) {
@@ -275,8 +268,7 @@ fn sentences(summary: &SweepSummary) -> Vec<String> {
     let violations =
         unexpected.map(|violated| format!("seed {}: {}", violated.first_seed, violated.why));
     let panics = summary
-        .panicked
-        .iter()
+        .unexplained_panic()
         .map(|panic| format!("seed {}: {}", panic.first_seed, panic.message));
     let all = summary.unmet.iter().cloned().chain(violations).chain(panics);
     all.map(|sentence| format!("{}: {sentence}", summary.label())).collect()

@@ -66,6 +66,11 @@ fn bench(scenario: &Scenario, system: &Prepared, length: Duration) -> Bench {
     let cpu_before = cpu_time();
     loop {
         let run = run(system, scenario.seed().wrapping_add(seeds), Recording::Nothing);
+        assert_eq!(
+            run.outcome.failed_assertion(),
+            None,
+            "a run that has ended early measures nothing"
+        );
         seeds += 1;
         messages += run.outcome.messages.delivered;
         events += run.outcome.events;

@@ -11,7 +11,7 @@ use reports::program::{PROGRAM, as_called};
 use reports::{Report, Story};
 use sim_engine::Stopped;
 
-use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET};
+use crate::cli::answer::{Answer, MET, OUR_BUG, UNDECIDED, UNMET};
 use crate::cli::args::{Detail, Format as Printed, Preset, RunArguments};
 use crate::cli::column::Column;
 use crate::cli::commands::contrast::contrast;
@@ -140,7 +140,9 @@ pub(super) fn reports(
 }
 
 fn code(reports: &[Report]) -> u8 {
-    if reports.iter().all(Report::is_met) {
+    if reports.iter().any(|report| report.outcome.failed_assertion().is_some()) {
+        OUR_BUG
+    } else if reports.iter().all(Report::is_met) {
         MET
     } else if reports.iter().all(|report| report.is_met() || report.is_undecided()) {
         UNDECIDED

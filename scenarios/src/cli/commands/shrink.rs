@@ -159,7 +159,7 @@ fn first_violation(
     outcome: Outcome,
     wanted: Option<&str>,
 ) -> Result<Option<(&'static str, ViolationRecord)>, Problem> {
-    let names = prepared.invariants.iter().map(|info| info.name);
+    let names = prepared.violable();
     let is_known = |wanted: &str| names.clone().any(|name| name == wanted);
     let wanted = wanted.map(|typed| {
         let current = current_name(Named::Invariant, typed);

@@ -11,15 +11,12 @@ use reports::sweep;
 use reports::sweep::{FORMAT, Judgment, Seeds, SweepSummary, replayed};
 use serde_json::Value;
 
-use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
+use crate::cli::answer::{Answer, MET, OUR_BUG, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::Format;
 use crate::cli::commands::verdict::Verdict;
 use crate::cli::mishaps::Mishaps;
 use crate::cli::old_summary::OLD_FORMAT;
 use crate::cli::{files, input, interrupt, old_summary, output, records};
-
-/// A bug in this program.
-const OUR_BUG: u8 = 101;
 
 // The options for the output of `sweep`, `test` and `merge`.
 #[derive(Debug, clap::Args)]

@@ -10,6 +10,9 @@ use crate::scenario::faults::Fault;
 use crate::time::Instant;
 use crate::trace::{CrashCause, EventKind, FaultCount, FaultView};
 
+/// The kinds of faults that make messages late.
+const SLOWING: [&str; 3] = ["delay", "reorder", "bandwidth"];
+
 /// The injected faults and their effects.
 #[derive(Clone, Debug, Default)]
 pub(in crate::engine) struct InjectedFaults {
@@ -117,6 +120,18 @@ impl<N: Node> Simulation<N> {
             self.declare(began, |_| fault.meanings());
         }
         self.plan.injected_faults.open.push(OpenFault { began, fault, view });
+        self.note_slow_messages();
+    }
+
+    /// Records for invariants until when a fault has slowed messages.
+    fn note_slow_messages(&mut self) {
+        let mut kinds = self.plan.injected_faults.open.iter().map(|open| open.fault.kind());
+        let slow_until = &mut self.node_list.slow_until;
+        if kinds.any(|kind| SLOWING.contains(&kind)) {
+            *slow_until = Some(Instant::NEVER);
+        } else {
+            *slow_until = slow_until.map(|until| until.min(self.now));
+        }
     }
 
     /// Ends the matching network faults and returns how many there were.
@@ -131,6 +146,7 @@ impl<N: Node> Simulation<N> {
         // Heals that apply to no remaining fault end, too.
         let first = still.iter().position(|open| open.view.is_some()).unwrap_or(still.len());
         self.plan.injected_faults.open = still.into_iter().skip(first).collect();
+        self.note_slow_messages();
         let mut n = 0;
         for OpenFault { began, fault: ended, view } in ended {
             self.meter.note_change(self.now);

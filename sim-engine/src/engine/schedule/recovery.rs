@@ -1,13 +1,16 @@
 //! Recovery: ends the faults of the core nodes, then checks liveness within a time window.
 //!
-//! Each protocol states what it needs for progress; with less, a property is suspended.
+//! Each protocol states what it needs for progress. A remaining fault suspends a property, and a
+//! short time limit leads to `overtime`.
 //! `Protocol::recovery_time` derives from the same bounds the time that `--randomize` allows.
 
 use crate::engine::Simulation;
+use crate::engine::overtime::repeated_operations;
 use crate::id::{EventId, NodeId};
 use crate::network::Scope;
-use crate::protocol::invariants::{Phase, Recovery, Window};
+use crate::protocol::invariants::{Declarations, Links, Phase, Recovery, Window};
 use crate::protocol::node::Node;
+use crate::scenario::PlannedOperation;
 use crate::scenario::faults::{Cut, Fault, Recover};
 
 impl<N: Node> Simulation<N> {
@@ -92,6 +95,7 @@ impl<N: Node> Simulation<N> {
         let until = window.until;
         self.plan.recovery = Some(window);
         self.plan.is_extended = false;
+        self.invariants.overtime.begin_recovery();
         self.schedule_deadline(until);
         self.check_recovery(Phase::Begins);
     }
@@ -110,15 +114,42 @@ impl<N: Node> Simulation<N> {
             return;
         }
         self.check_recovery(Phase::Ends);
-        let ended = self.plan.recovery.take();
+        let Some(ended) = self.plan.recovery.take() else { return };
         if !self.plan.is_extended
             && let Some(extension) = self.invariants.extension()
         {
-            let until = self.now + extension;
-            self.plan.recovery = ended.map(|window| Window { until, ..window });
-            self.plan.is_extended = true;
-            self.schedule_deadline(until);
+            self.extend_recovery(Window { until: self.now + extension, ..ended });
+        } else if self.invariants.overtime.is_waiting() {
+            self.double_recovery(ended);
         }
+    }
+
+    fn extend_recovery(&mut self, window: Window) {
+        self.schedule_deadline(window.until);
+        self.plan.recovery = Some(window);
+        self.plan.is_extended = true;
+    }
+
+    /// Lets a recovery go on for as long again, and with it the run and its clients.
+    fn double_recovery(&mut self, ended: Window) {
+        let until = self.now + ended.length();
+        if until > self.end {
+            self.end = until;
+            self.until = until.min(self.pause);
+            self.events_max = self.events_max.saturating_add(self.planned_events_max);
+        }
+        let mut planned = Vec::new();
+        for client in self.node_list.ids() {
+            for &(at, operation) in &self.hosts[client.index()].operations.due {
+                planned.push(PlannedOperation { at, client, operation });
+            }
+        }
+        for operation in repeated_operations(&self.history, &planned, &ended, until) {
+            self.plan_operation(operation);
+        }
+        self.invariants.overtime.doublings += 1;
+        self.extend_recovery(Window { until, ..ended });
+        self.check_recovery(Phase::Changed);
     }
 
     /// Checks every invariant not yet violated against the recovery.
@@ -134,22 +165,16 @@ impl<N: Node> Simulation<N> {
             phase,
             window,
             history: &self.history,
+            declarations: &Declarations::default(),
             links: &self.network,
+            link: Links::usual_link(&self.network),
             retransmissions: &retransmissions,
             disk: self.disk_spec,
             nodes: &self.hosts,
             node_list: &self.node_list,
             config: &self.config,
         };
-        let now = (self.now, event);
-        let is_extended = self.plan.is_extended;
-        let violated = self.invariants.check_all(now, |invariant| {
-            if is_extended && invariant.extension().is_none() {
-                return Ok(());
-            }
-            invariant.recovery(&recovery)
-        });
-        for index in violated {
+        for index in self.invariants.check_recovery(&recovery, self.plan.is_extended) {
             self.record_violation(None, Some(event), index);
         }
     }

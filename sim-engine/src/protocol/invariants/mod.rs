@@ -6,8 +6,8 @@
 //! of a node. An invariant that was never exercised is reported as such, not as held.
 //!
 //! `Invariant::reads` declares which steps an invariant depends on; the others are skipped. Tests
-//! also check every invariant on every step, with every mutant, and compare the results
-//! (`protocols/tests/it/common/awake.rs`).
+//! also check every invariant on every step, and compare the results
+//! (`scenarios/tests/it/every_step.rs`).
 
 mod cluster;
 mod delivery;
@@ -20,8 +20,8 @@ pub use delivery::Delivery;
 pub use machine::MachineTimes;
 pub use reads::Reads;
 pub(crate) use reads::{Bits, known, there_is};
-pub(crate) use recovery::Retransmission;
-pub use recovery::{Phase, Recovery, Window};
+pub(crate) use recovery::{Declarations, Retransmission};
+pub use recovery::{Excuse, Phase, Recovery, Window};
 
 use std::any::Any;
 use std::cell::OnceCell;

@@ -1,5 +1,14 @@
 //! Recoveries: the state of a run after its faults have ended, for liveness properties.
 
+#![expect(
+    clippy::disallowed_types,
+    reason = "a second result of one call, whose signature is released"
+)]
+
+use std::cell::Cell;
+use std::fmt;
+
+use super::End;
 use super::cluster::{Links, Nodes};
 use super::machine::MachineTimes;
 use crate::conditions::{DiskSpec, Link};
@@ -30,10 +39,38 @@ impl Window {
 pub enum Phase {
     /// The faults have ended.
     Begins,
-    /// A fault began or ended, a node crashed, or a step of the scenario affected messages.
+    /// A fault began or ended, a node crashed, a step of the scenario affected messages, or the
+    /// recovery goes on beyond its time limit.
     Changed,
     /// The time limit is reached.
     Ends,
+}
+
+/// Why a liveness property that fails at the end of a recovery is not violated yet. Of several
+/// excuses, the last variant counts.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Excuse {
+    /// No worst case is known, as on a network that loses messages. The recovery goes on up to four
+    /// times its limit. A property that still fails then has no verdict.
+    NoBound(String),
+    /// The worst case takes longer. The recovery goes on while the property has this excuse.
+    Time(String),
+    /// The scenario itself has prevented progress. The property is suspended.
+    Cause(String),
+}
+
+/// What an invariant has declared during one check of a recovery.
+#[derive(Default)]
+pub(crate) struct Declarations {
+    pub(crate) is_repeatable: Cell<bool>,
+    pub(crate) excuse: Cell<Option<Excuse>>,
+}
+
+impl fmt::Debug for Declarations {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Declarations").finish_non_exhaustive()
+    }
 }
 
 /// The next attempt of a kernel to send a segment that was lost.
@@ -57,7 +94,9 @@ pub struct Recovery<'a, N: Node> {
     pub window: &'a Window,
     /// The client operations.
     pub history: &'a History,
+    pub(crate) declarations: &'a Declarations,
     pub(crate) links: &'a dyn Links,
+    pub(crate) link: &'a Link,
     pub(crate) retransmissions: &'a [Retransmission],
     pub(crate) disk: DiskSpec,
     pub(crate) nodes: &'a dyn Nodes<N>,
@@ -66,6 +105,55 @@ pub struct Recovery<'a, N: Node> {
 }
 
 impl<'a, N: Node> Recovery<'a, N> {
+    /// Declares why the property is not violated if this check of the end fails. If the recovery
+    /// goes on, the invariant gets [`Phase::Changed`] and [`Phase::Ends`] with a longer window.
+    pub fn excuse(&self, excuse: Excuse) {
+        let earlier = self.declarations.excuse.take();
+        self.declarations.excuse.set(earlier.max(Some(excuse)));
+    }
+
+    /// Declares that a check of the end that finds nothing to judge can be repeated, if the
+    /// recovery goes on for another property.
+    #[doc(hidden)]
+    pub fn allow_repetition(&self) {
+        self.declarations.is_repeatable.set(true);
+    }
+
+    /// Returns the same state with another time limit, network and disk.
+    #[doc(hidden)]
+    pub fn assuming<'b>(
+        &self,
+        window: &'b Window,
+        link: &'b Link,
+        disk: DiskSpec,
+    ) -> Recovery<'b, N>
+    where
+        'a: 'b,
+    {
+        Recovery {
+            at: self.at,
+            event: self.event,
+            phase: self.phase,
+            window,
+            history: self.history,
+            declarations: self.declarations,
+            links: self.links,
+            link,
+            retransmissions: self.retransmissions,
+            disk,
+            nodes: self.nodes,
+            node_list: self.node_list,
+            config: self.config,
+        }
+    }
+
+    /// Returns the same state as if the run ended here.
+    #[doc(hidden)]
+    pub fn as_end(&self) -> End<'a, N> {
+        let Self { at, history, nodes, node_list, config, .. } = *self;
+        End { at, history, nodes, node_list, config }
+    }
+
     /// Returns the memory of a node; `None` while it is down.
     pub fn memory(&self, id: NodeId) -> Option<&'a N> {
         self.nodes.memory(id)
@@ -94,7 +182,7 @@ impl<'a, N: Node> Recovery<'a, N> {
     /// Returns the properties of a link without faults. With rooms, its delay covers the longest
     /// path.
     pub fn usual_link(&self) -> &'a Link {
-        self.links.usual_link()
+        self.link
     }
 
     /// Returns the properties of a disk without faults.

@@ -64,6 +64,22 @@ pub struct NodeList<R> {
     /// [`Protocol::RELY_ON_DISKS`](crate::Protocol::RELY_ON_DISKS).
     #[doc(hidden)]
     pub rely_on_disks: &'static [&'static str],
+    /// Whether invariants also get the steps that they do not declare. Tests compare the results.
+    #[doc(hidden)]
+    pub checks_every_step: bool,
+    /// Returns the place and the text of the latest panic. With it, a panic in the step of a node
+    /// is a violation.
+    #[doc(hidden)]
+    pub panic_message: Option<fn() -> String>,
+    /// The longest round trip without faults, for the defaults of timeouts.
+    #[doc(hidden)]
+    pub round_trip: Duration,
+    /// By node, when the network has last dropped a message from it or to it.
+    last_losses: Vec<Option<Instant>>,
+    /// When nodes have last restarted.
+    pub(crate) restarts: BTreeMap<NodeId, Instant>,
+    /// The end of the last fault that slows messages; `NEVER` while one lasts.
+    pub(crate) slow_until: Option<Instant>,
     /// The addresses that have changed.
     pub(crate) addresses: BTreeMap<NodeId, u32>,
     /// How often the disks of nodes were wiped.
@@ -159,6 +175,12 @@ impl<R> NodeList<R> {
             interceptions: Vec::new(),
             is_watched: false,
             rely_on_disks: &[],
+            checks_every_step: false,
+            panic_message: None,
+            round_trip: Duration::ZERO,
+            last_losses: Vec::new(),
+            restarts: BTreeMap::new(),
+            slow_until: None,
             addresses: BTreeMap::new(),
             wipes: BTreeMap::new(),
             disk_errors: BTreeSet::new(),
@@ -200,6 +222,29 @@ impl<R> NodeList<R> {
     /// [`Durable::is_checked`]: crate::Durable::is_checked
     pub fn is_sync_failing(&self, id: NodeId) -> bool {
         self.failing_syncs.contains(&id)
+    }
+
+    /// Returns `true` if a node has restarted at this time or later.
+    #[doc(hidden)]
+    pub fn has_restarted(&self, id: NodeId, since: Instant) -> bool {
+        self.restarts.get(&id).is_some_and(|at| *at >= since)
+    }
+
+    pub(crate) fn note_lost_message(&mut self, ends: [NodeId; 2], at: Instant) {
+        self.last_losses.resize(self.node_specs.len(), None);
+        for id in ends {
+            if let Some(last) = self.last_losses.get_mut(id.index()) {
+                *last = Some(at);
+            }
+        }
+    }
+
+    /// Returns `true` if the network has dropped a message of a node since this time, or if a fault
+    /// has slowed any messages.
+    #[doc(hidden)]
+    pub fn had_network_fault(&self, id: NodeId, since: Instant) -> bool {
+        let last_loss = self.last_losses.get(id.index()).copied().flatten();
+        last_loss.max(self.slow_until) >= Some(since)
     }
 
     /// Returns `true` if a node has lost synced writes, by a wipe or because its disk ignored a

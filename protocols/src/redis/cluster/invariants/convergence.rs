@@ -332,7 +332,7 @@ impl Invariant<RedisNode> for FailureDetected {
     fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
         let is_due = self
             .watch
-            .is_due_unless(recovery, |it| suspension(it).or_else(|| self.strangers.suspension(it)));
+            .judges(recovery, &|it| suspension(it).or_else(|| self.strangers.suspension(it)));
         if !is_due {
             return Ok(());
         }

@@ -44,13 +44,14 @@ use self::redirects::{AskKeepsMap, OneKeyNeedsNoRetry};
 use self::rejoin::MembersRejoin;
 use self::replies::RepliesFollowTables;
 use self::resharding::ReshardingKeepsKeys;
-use self::service::InCluster;
+use self::service::ServedSlots;
 use self::settling::Settled;
 use self::tables::TablesFollowMessages;
 use self::votes::{VoteRules, VoteUniqueness};
 use super::node::Member;
 use crate::kit::{
-    OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered, each_recovery,
+    OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered, conditional,
+    each_recovery,
 };
 use crate::redis::invariants::{ACKNOWLEDGED_WRITES, AcknowledgedWrites};
 use crate::redis::{Instance, RedisNode};
@@ -105,8 +106,8 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
         each_recovery::<_, EpochsDiffer>(),
         Box::new(FailureDetected::default()),
         Box::new(Settled::<MembersRejoin>::default()),
-        Box::new(InCluster::<RequestsAnswered<RedisNode>>::default()),
-        Box::new(InCluster::<OperationsSucceed<RedisNode>>::default()),
+        conditional::<_, ServedSlots>(Box::new(RequestsAnswered::default())),
+        conditional::<_, ServedSlots>(Box::new(OperationsSucceed::default())),
         Box::new(replacement::MasterReplaced::default()),
     ]
 }

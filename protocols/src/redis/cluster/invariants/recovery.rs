@@ -95,7 +95,8 @@ pub(in crate::redis::cluster) fn recovery_time(
         return Err("a round trip can take more than half of the node timeout");
     }
     // Each new dial replaces the last one, so no client would ever connect.
-    if times.round_trip > extremes.shortest.client_retry {
+    let config = &extremes.shortest;
+    if times.round_trip > config.connect_timeout(config.client_retry, times.round_trip) {
         return Err("a connection can take longer than a client waits for it");
     }
     // After a timeout, a client connects to any node, and then to the owner.

@@ -1,7 +1,7 @@
 //! A replica takes the place of a master that stays down.
 
 use sim_engine::{
-    Delivery, Duration, Instant, Invariant, InvariantInfo, Moment, NodeId, Reads, Recovery,
+    Delivery, Duration, Excuse, Instant, Invariant, InvariantInfo, Moment, NodeId, Reads, Recovery,
     Violation,
 };
 
@@ -39,7 +39,7 @@ pub(super) struct MasterReplaced {
 }
 
 impl MasterReplaced {
-    /// Returns why a replica need not have won an election by now.
+    /// Returns why a replica need not win an election. If it only needs more time, that is an excuse.
     fn obstacle(
         &mut self,
         master: NodeId,
@@ -65,7 +65,10 @@ impl MasterReplaced {
         // One attempt can have begun before the recovery, and the next can have an old epoch.
         let attempt = config.cluster.node_timeout.times(2).max(Duration::secs(2)).times(2);
         let need = Times::of(recovery).gossip() + (attempt + ELECTION_DELAY).times(2);
-        too_slow("a failover", need, recovery.window.length())
+        if let Some(why) = too_slow("a failover", need, recovery.window.length()) {
+            recovery.excuse(Excuse::Time(why));
+        }
+        None
     }
 
     fn check(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
@@ -143,7 +146,7 @@ impl Invariant<RedisNode> for MasterReplaced {
         let suspension = |it: &Recovery<'_, RedisNode>| {
             instability(it).or_else(|| self.strangers.suspension(it))
         };
-        if self.watch.is_due_unless(recovery, suspension) { self.check(recovery) } else { Ok(()) }
+        if self.watch.judges(recovery, &suspension) { self.check(recovery) } else { Ok(()) }
     }
 
     fn suspension_reason(&self) -> Option<&str> {

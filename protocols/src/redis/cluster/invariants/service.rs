@@ -1,14 +1,12 @@
 //! The conditions under which a cluster serves its clients after a recovery.
 
-use sim_engine::{
-    Duration, Ending, Instant, Invariant, NodeId, OperationRecord, Phase, Reads, Recovery,
-    Violation,
-};
+use sim_engine::{Duration, Ending, Instant, NodeId, OperationRecord, Phase, Reads, Recovery};
 
 use super::recovery::{Times, instability, views};
 use super::strangers::{Strangers, joins, subcommand};
 use super::{Step, member};
-use crate::kit::{RecoveryWatch, impairment, reply_limit, to_u64, too_slow};
+use crate::kit::{Precondition, impairment, reply_limit, to_u64, too_slow};
+use crate::redis::RedisNode;
 use crate::redis::admin::Admin;
 use crate::redis::cluster::client::CONNECTION_LOST;
 use crate::redis::cluster::layout::settings;
@@ -18,27 +16,18 @@ use crate::redis::invariants::{config_of, snapshot_time};
 use crate::redis::roles::{RedisRole, servers};
 use crate::redis::state::Refusal;
 use crate::redis::state::cluster::{ClusterCommand, Migration, SLOTS, Slots};
-use crate::redis::{RedisConfig, RedisNode};
 
-/// An invariant of the kit, with the suspensions of a cluster. These depend on commands, which
-/// `Recovers` does not see.
-#[derive(Debug, Default)]
-pub(super) struct InCluster<I> {
-    inner: I,
-    watch: RecoveryWatch,
+/// Clients are served if each slot has a master. That depends on commands, which `Recovers` does
+/// not see.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ServedSlots {
     strangers: Strangers,
     /// Whether an administrator has sent `CLUSTER DELSLOTS` or `CLUSTER RESET`.
     has_deleted_slots: bool,
 }
 
-impl<I: Invariant<RedisNode>> Invariant<RedisNode> for InCluster<I> {
-    fn name(&self) -> &'static str {
-        self.inner.name()
-    }
-
-    fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::INCARNATIONS
-    }
+impl Precondition<RedisNode> for ServedSlots {
+    const READS: Reads = Reads::INCARNATIONS;
 
     fn commanded(&mut self, at: Instant, node: NodeId, command: &Admin) {
         self.strangers.commanded(at, node, command);
@@ -48,29 +37,14 @@ impl<I: Invariant<RedisNode>> Invariant<RedisNode> for InCluster<I> {
         );
     }
 
-    fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
+    fn look(&mut self, look: &Step<'_>) {
         self.strangers.look(look);
-        Ok(())
     }
 
-    fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
+    fn unmet(&self, recovery: &Recovery<'_, RedisNode>) -> Option<String> {
         let may_have_gaps = self.has_deleted_slots || begins_with_gaps(recovery);
-        self.watch.is_due_unless(recovery, |it| {
-            let reason = self.strangers.suspension(it).or_else(|| obstacle(it));
-            reason.or_else(|| unserved_slot(it, may_have_gaps))
-        });
-        if self.watch.suspension_reason().is_some() {
-            return Ok(());
-        }
-        self.inner.recovery(recovery)
-    }
-
-    fn suspension_reason(&self) -> Option<&str> {
-        self.watch.suspension_reason().or_else(|| self.inner.suspension_reason())
-    }
-
-    fn exercised(&self) -> u64 {
-        self.inner.exercised()
+        let reason = self.strangers.suspension(recovery).or_else(|| obstacle(recovery));
+        reason.or_else(|| unserved_slot(recovery, may_have_gaps))
     }
 }
 
@@ -105,8 +79,7 @@ fn obstacle(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
         let give_up = client.give_up.unwrap_or(recovery.config().client_give_up);
         let retry = client.retry.unwrap_or(recovery.config().client_retry);
         let contact = if client.keeps_contact { lost } else { None };
-        // A client that repeats its request dials again.
-        too_slow("a connection", round_trip, retry)
+        too_slow("a connection", round_trip, recovery.config().connect_timeout(retry, round_trip))
             .or_else(|| too_slow("an operation", operation, give_up))
             .or_else(|| too_slow("a reply", give_up.times(attempts), reply_limit(recovery)))
             .or_else(|| contact.map(|id| format!("{} is down", node_list.name(id))))

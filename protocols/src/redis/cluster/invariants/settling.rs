@@ -2,7 +2,9 @@
 
 use std::fmt::Debug;
 
-use sim_engine::{Delivery, Duration, Instant, Invariant, NodeId, Reads, Recovery, Violation};
+use sim_engine::{
+    Delivery, Duration, Excuse, Instant, Invariant, NodeId, Reads, Recovery, Violation,
+};
 
 use super::Step;
 use super::elections::VOTES_KEPT;
@@ -112,8 +114,6 @@ pub(super) struct Settled<C> {
     master_epochs: Vec<Option<u32>>,
     /// For each epoch that a node has taken in a collision, the one that it had before all of them.
     raised: VecMap<(NodeId, u32), u32>,
-    /// Why the last recovery was not judged, although its conditions were met.
-    unsettled: Option<String>,
     exercised: u64,
 }
 
@@ -243,21 +243,19 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
-        self.unsettled = None;
-        let is_due = self.watch.is_due_unless(recovery, |it| {
-            C::suspension(it).or_else(|| self.strangers.suspension(it))
-        });
+        let is_due = self
+            .watch
+            .judges(recovery, &|it| C::suspension(it).or_else(|| self.strangers.suspension(it)));
         if !is_due {
             return Ok(());
         }
         C::check_tables(recovery, &self.strangers).inspect_err(|_| self.exercised += 1)?;
         let result = self.condition.check(recovery, &self.epochs);
-        if result.is_err() {
-            self.unsettled =
-                self.late_change(recovery).or_else(|| self.condition.disturbance(recovery));
-        }
-        if self.unsettled.is_some() {
-            return Ok(());
+        if result.is_err()
+            && let Some(why) =
+                self.late_change(recovery).or_else(|| self.condition.disturbance(recovery))
+        {
+            recovery.excuse(Excuse::NoBound(why));
         }
         self.exercised += result.as_ref().unwrap_or(&1);
         match result {
@@ -269,7 +267,7 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
     }
 
     fn suspension_reason(&self) -> Option<&str> {
-        self.watch.suspension_reason().or(self.unsettled.as_deref())
+        self.watch.suspension_reason()
     }
 
     fn exercised(&self) -> u64 {

@@ -14,7 +14,7 @@ use crate::redis::state::Command;
 use crate::redis::state::cluster::{ClusterCommand, CommandLine, Identity, NodesConf};
 
 /// The commands and crashes that change which nodes know each other.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Strangers {
     meetings: Vec<Order>,
     removals: Vec<Order>,
@@ -23,7 +23,7 @@ pub(super) struct Strangers {
 }
 
 /// A command that names another node.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Order {
     at: Instant,
     node: NodeId,

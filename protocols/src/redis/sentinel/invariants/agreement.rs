@@ -153,7 +153,7 @@ impl Invariant<RedisNode> for SentinelsAgree {
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
-        if !self.watch.is_due_unless(recovery, suspension) {
+        if !self.watch.judges(recovery, &suspension) {
             return Ok(());
         }
         // Only another failover ends two masters, and the time for an agreement begins after it.

@@ -41,7 +41,7 @@ use sim_engine::{
 use super::Sentinel;
 use crate::kit::{
     FactInvariant, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered,
-    each_fact,
+    conditional, each_fact,
 };
 use crate::redis::{Instance, RedisNode, invariants};
 
@@ -119,8 +119,8 @@ pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
         Box::new(silence::SilenceIsNoticed::default()),
         Box::new(ending::FailoversEnd::default()),
         Box::new(monitoring::MonitoringResumes::default()),
-        Box::new(served::Served::<RequestsAnswered<RedisNode>>::default()),
-        Box::new(served::Served::<OperationsSucceed<RedisNode>>::default()),
+        conditional::<_, served::Agreement>(Box::new(RequestsAnswered::default())),
+        conditional::<_, served::Agreement>(Box::new(OperationsSucceed::default())),
     ]);
     all
 }

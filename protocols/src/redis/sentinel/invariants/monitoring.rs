@@ -166,7 +166,7 @@ impl Invariant<RedisNode> for MonitoringResumes {
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
-        if !self.watch.is_due_unless(recovery, agreement::suspension) {
+        if !self.watch.judges(recovery, &agreement::suspension) {
             return Ok(());
         }
         self.adoption.check().inspect_err(|_| self.exercised += 1)?;

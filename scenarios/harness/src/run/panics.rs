@@ -3,6 +3,7 @@
 
 use std::cell::Cell;
 use std::panic::{self, AssertUnwindSafe};
+use std::sync::Once;
 
 use crate::document::Problem;
 
@@ -41,6 +42,29 @@ pub(crate) fn catch<T>(run: impl FnOnce() -> T) -> Result<T, String> {
     let result = panic::catch_unwind(AssertUnwindSafe(run));
     IS_CATCHING.set(was_catching);
     result.map_err(|_| MESSAGE.take().unwrap_or_else(|| "a panic".to_owned()))
+}
+
+/// Calls [`panics_are_results`] once in a process.
+pub(crate) fn catch_panics() {
+    static HOOK: Once = Once::new();
+    HOOK.call_once(panics_are_results);
+}
+
+/// Calls `run`, in which the engine turns the panic of a node into a violation with
+/// [`latest_message`]. Any other panic goes on.
+pub(super) fn with_messages<T>(run: impl FnOnce() -> T) -> T {
+    // The engine of the player cannot unwind, and must report its panics at once.
+    if cfg!(panic = "abort") {
+        return run();
+    }
+    catch_panics();
+    catch(run).unwrap_or_else(|message| repeat_panic(message))
+}
+
+/// The place and the text of the latest panic, in one line.
+pub(super) fn latest_message() -> String {
+    let message = MESSAGE.take().unwrap_or_else(|| "panicked".to_owned());
+    message.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// Continues a panic that [`catch`] has returned, with its place.

@@ -1,0 +1,73 @@
+//! Finds out what a reason for suspension depends on.
+//!
+//! A protocol states its requirements as one function of a recovery. Evaluating it again with more
+//! time, and with a perfect network, separates a remaining fault from a short time limit and from
+//! delays for which no worst case is known.
+
+use sim_engine::{Delay, DiskSpec, Duration, Excuse, Instant, Link, Window};
+
+/// The longest worst case that a run waits for.
+const WORST_CASE_MAX: Duration = Duration::secs(24 * 3_600);
+
+const PROMPT: Delay = Delay::Fixed(Duration::micros(1));
+const PERFECT: Surroundings = Surroundings {
+    link: Link { delay: PROMPT, loss: 0, duplication: 0 },
+    disk: DiskSpec { sync: PROMPT },
+};
+
+/// The network and the disks without faults.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Surroundings {
+    pub(super) link: Link,
+    pub(super) disk: DiskSpec,
+}
+
+/// Returns why progress is not guaranteed in this window and these surroundings.
+pub(super) type Requirements<'r> = &'r dyn Fn(&Window, &Surroundings) -> Option<String>;
+
+/// The unmet requirements of a recovery that do not keep it from being judged.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Shortfall {
+    /// A time by which the worst case has ended, and the requirement that takes so long.
+    worst_case: Option<(Instant, String)>,
+    /// Why the network or the disks allow no worst case.
+    no_bound: Option<String>,
+}
+
+impl Shortfall {
+    /// Adds the requirements at one check. Returns the reason for a suspension, if neither time nor
+    /// a perfect network would meet them.
+    pub(super) fn add(
+        &mut self,
+        window: &Window,
+        actual: &Surroundings,
+        unmet: Requirements<'_>,
+    ) -> Option<String> {
+        let reason = unmet(window, actual)?;
+        let lasting = |length| Window { until: window.since + length, ..window.clone() };
+        let longest = lasting(WORST_CASE_MAX.max(window.length()));
+        let mut surroundings = actual;
+        if let Some(of_surroundings) = unmet(&longest, actual) {
+            if let Some(suspension) = unmet(&longest, &PERFECT) {
+                return Some(suspension);
+            }
+            self.no_bound = Some(of_surroundings);
+            surroundings = &PERFECT;
+        }
+        // The engine doubles the recovery, so a finer search would change nothing.
+        let mut length = window.length().max(Duration::nanos(1));
+        while length < WORST_CASE_MAX && unmet(&lasting(length), surroundings).is_some() {
+            length = length.times(2);
+        }
+        self.worst_case = self.worst_case.take().max(Some((window.since + length, reason)));
+        None
+    }
+
+    /// The excuse for a failure at this time.
+    pub(super) fn excuse(&self, now: Instant) -> Option<Excuse> {
+        match &self.worst_case {
+            Some((end, reason)) if now < *end => Some(Excuse::Time(reason.clone())),
+            Some(_) | None => self.no_bound.clone().map(Excuse::NoBound),
+        }
+    }
+}

@@ -1,0 +1,70 @@
+//! Participants that stay in doubt, and the faults under which the protocols are known to block.
+
+use sim_engine::{EventId, Instant, InvariantInfo, Look, NodeId, Violation};
+
+use super::doubts::ends_doubt;
+use super::{Table, participant};
+use crate::atomic_commit::CommitNode;
+use crate::atomic_commit::config::{Phases, Variant};
+use crate::atomic_commit::facts::Fact;
+use crate::atomic_commit::state::Txn;
+use crate::kit::{Checked, FactInvariant};
+
+const NO_COORDINATOR: &str =
+    "two-phase commit blocks while a participant in doubt cannot reach its coordinator";
+const NO_TAKEOVER: &str = "three-phase commit blocks while messages are lost or late, or while a \
+                           participant that its quorum needs is down";
+
+/// No participant is in doubt for longer than `doubt_max`. Two-phase commit cannot guarantee this;
+/// three-phase commit does for participants that were up all the time.
+#[derive(Clone, Debug, Default)]
+pub struct NonBlocking {
+    /// The event with which each node came to be in doubt.
+    since: Table<Option<EventId>>,
+}
+
+impl FactInvariant<CommitNode> for NonBlocking {
+    const INFO: InvariantInfo = super::NON_BLOCKING;
+
+    fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, CommitNode>) -> Checked {
+        if let Fact::Prepared { txn, .. } = fact {
+            *self.since.at(look.node, *txn) = Some(event);
+        }
+        if let Fact::DoubtExceeded { txn, waited, was_down: false } = fact {
+            let name = look.node_list().name(look.node);
+            let why = format!("{name} has been in doubt about {txn} for {waited}");
+            let since = *self.since.at(look.node, *txn);
+            let violation = Violation::new(why, since.into_iter().chain([event]));
+            return Err(Violation { exemption: known_limit(*txn, look), ..violation });
+        }
+        Ok(ends_doubt(fact))
+    }
+}
+
+/// Looks for a fault in the last `doubt_max`. The participant reports again after each such
+/// period, so one that stays in doubt after the faults has no excuse.
+fn known_limit(txn: Txn, look: &Look<'_, CommitNode>) -> Option<&'static str> {
+    let config = look.config();
+    let node_list = look.node_list();
+    let since = Instant::from_nanos(look.at.nanos().saturating_sub(config.doubt_max().as_nanos()));
+    let was_disturbed =
+        |id| node_list.had_network_fault(id, since) || look.machine(id).had_fault(since);
+    let was_down = |id: NodeId| look.memory(id).is_none() || node_list.has_restarted(id, since);
+    // The report can have waited for the disk until after the decision.
+    let doubt = participant(look.memory(look.node)).and_then(|own| own.log.doubts.get(txn));
+    let plan = &doubt.or_else(|| look.durable(look.node).doubts.get(txn))?.prepared.plan;
+    match config.phases {
+        Phases::Two => {
+            let mut deciders = plan.last_agent.into_iter().chain([plan.coordinator]);
+            let is_cut_off = deciders.any(|id| was_down(id) || was_disturbed(id));
+            (is_cut_off || was_disturbed(look.node)).then_some(NO_COORDINATOR)
+        }
+        Phases::Three => {
+            let is_disturbed = plan.participants().chain([plan.coordinator]).any(was_disturbed);
+            let is_slow = node_list.round_trip > config.collect_timeout;
+            let lacks_quorum =
+                config.variant == Variant::Quorum && plan.participants().any(was_down);
+            (is_disturbed || is_slow || lacks_quorum).then_some(NO_TAKEOVER)
+        }
+    }
+}

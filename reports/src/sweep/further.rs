@@ -1,0 +1,159 @@
+//! The counts that a summary has gained since its fields were released.
+//!
+//! Other crates build a [`SweepSummary`] from its fields, so it cannot get more. These counts travel
+//! as a row of `exempt` for no invariant; its JSON has them as keys of their own.
+
+use std::cmp::Reverse;
+
+use serde::{Deserialize, Serialize};
+use sim_engine::Duration;
+
+use super::summary::{Exempt, SweepSummary};
+use super::text::{as_text, count};
+
+/// The further counts of a sweep. Summaries of earlier releases lack some.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Further {
+    /// The seeds of `--randomize` in which no exemption applies.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub strict_seeds: u64,
+    /// The seeds with a failure that an exemption or the scenario itself excuses.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub excused_seeds: u64,
+    /// The seeds with random faults, but without a time limit for their recovery.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub unchecked_recoveries: u64,
+    /// The seeds in which a liveness property held only after its time limit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub late: Option<Overdue>,
+    /// The seeds in which one never held, under settings for which no worst case is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unrecovered: Option<Overdue>,
+}
+
+/// Seeds whose recoveries have outlasted their time limit, and the longest of them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Overdue {
+    /// The number of seeds.
+    pub seeds: u64,
+    /// The first seed with the longest recovery.
+    #[serde(with = "as_text")]
+    pub longest_seed: u64,
+    /// The length of that recovery at its last check.
+    pub longest_ms: u64,
+    /// The liveness property.
+    pub invariant: String,
+    /// What was wrong at that check, if anything.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub why: String,
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde calls it so")]
+const fn is_zero(count: &u64) -> bool {
+    *count == 0
+}
+
+/// The sentence about a property that held only after its time limit.
+pub fn late_sentence(invariant: &str, length: Duration) -> String {
+    format!("`{invariant}` was late: it held only at the check after {length}")
+}
+
+impl Overdue {
+    /// The recovery of one seed.
+    pub fn of_seed(seed: u64, invariant: &str, length: Duration, why: String) -> Self {
+        let invariant = invariant.to_owned();
+        Self { seeds: 1, longest_seed: seed, longest_ms: length.as_millis(), invariant, why }
+    }
+
+    fn sum(parts: [Option<Self>; 2]) -> Option<Self> {
+        let seeds = parts.iter().flatten().map(|part| part.seeds).sum();
+        let parts = parts.into_iter().flatten();
+        let longest = parts.max_by_key(|part| (part.longest_ms, Reverse(part.longest_seed)))?;
+        Some(Self { seeds, ..longest })
+    }
+}
+
+impl SweepSummary {
+    /// The seeds of `--randomize` in which no exemption applies.
+    pub fn strict_seeds(&self) -> u64 {
+        self.further().strict_seeds
+    }
+
+    /// The seeds with a violation that an exemption excuses.
+    pub fn excused_seeds(&self) -> u64 {
+        self.further().excused_seeds
+    }
+
+    /// The exemptions of invariants.
+    pub fn exemptions(&self) -> impl Iterator<Item = &Exempt> {
+        self.exempt.iter().filter(|exempt| !exempt.invariant.is_empty())
+    }
+
+    /// The counts that have no field.
+    #[doc(hidden)]
+    pub fn further(&self) -> Further {
+        let row = self.exempt.iter().find(|exempt| exempt.invariant.is_empty());
+        row.and_then(|row| serde_json::from_str(&row.reason).ok()).unwrap_or_default()
+    }
+
+    /// Adds to those counts.
+    #[doc(hidden)]
+    pub fn add_further(&mut self, more: Further) {
+        if more == Further::default() {
+            return;
+        }
+        let own = self.further();
+        let sum = Further {
+            strict_seeds: own.strict_seeds + more.strict_seeds,
+            excused_seeds: own.excused_seeds + more.excused_seeds,
+            unchecked_recoveries: own.unchecked_recoveries + more.unchecked_recoveries,
+            late: Overdue::sum([own.late, more.late]),
+            unrecovered: Overdue::sum([own.unrecovered, more.unrecovered]),
+        };
+        let reason = serde_json::to_string(&sum).expect("counts and texts are JSON");
+        self.exempt.retain(|exempt| !exempt.invariant.is_empty());
+        self.exempt.insert(0, Exempt { invariant: String::new(), reason, seeds: 0, violated: 0 });
+    }
+
+    /// The strict and the excused seeds in one line; empty if there are none.
+    pub(super) fn strictness(&self) -> String {
+        let Further { strict_seeds: strict, excused_seeds: excused, .. } = self.further();
+        if strict + excused == 0 {
+            return String::new();
+        }
+        // Rounded up, so that 0 % means none.
+        let percent = excused.saturating_mul(100).div_ceil(self.seeds.run.max(1));
+        let seeds = count(self.seeds.run, "seed");
+        let share = format!("a violation was excused in {excused} of {seeds} ({percent} %)");
+        if strict == 0 {
+            return share;
+        }
+        format!("{share}; strict, without any exemption: {}", count(strict, "seed"))
+    }
+
+    /// The sentence about the late seeds.
+    pub(super) fn late_seeds(&self) -> Option<String> {
+        let Overdue { seeds, longest_seed, longest_ms, invariant, .. } = self.further().late?;
+        let run = count(self.seeds.run, "seed");
+        let length = Duration::millis(longest_ms);
+        Some(format!(
+            "{seeds} of {run} recovered late; the longest, seed {longest_seed}, took up to {length} \
+             for `{invariant}`"
+        ))
+    }
+
+    /// The sentence about the seeds that have not recovered.
+    #[doc(hidden)]
+    pub fn unrecovered_seeds(&self) -> Option<String> {
+        let Overdue { seeds, longest_seed, longest_ms, why, .. } = self.further().unrecovered?;
+        let run = count(self.seeds.run, "seed");
+        let length = Duration::millis(longest_ms);
+        Some(format!(
+            "{seeds} of {run} did not recover, and their settings guarantee no recovery; seed \
+             {longest_seed} after {length}: {why}"
+        ))
+    }
+}
