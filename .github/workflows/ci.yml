@@ -9,7 +9,7 @@ jobs:
       matrix:
         part: [readme, lints, users, optimized, thorough]
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ matrix.part == 'thorough' && 180 || 60 }}
     env:
       # Each compiler has new lints, and other counts of instructions. `main-job` builds with the newest one.
       RUSTUP_TOOLCHAIN: "1.95.0"

@@ -118,7 +118,7 @@ impl<R: Registry> Lists<R> {
 
     fn check(&mut self, recovery: &Recovery<'_, ServiceNode<R>>) -> Result<(), Violation> {
         let node_list = recovery.node_list();
-        // If the worst case is unknown or beyond the limit, the last quarter of the recovery counts.
+        // If the worst case is unknown or beyond the limit, the last quarter counts.
         let wait = bounds::<R>(recovery).ok().map(|bounds| bounds.wait);
         let wait = wait.filter(|wait| *wait <= recovery.window.length());
         let due = recovery.window.since + wait.unwrap_or_else(|| reply_limit(recovery));

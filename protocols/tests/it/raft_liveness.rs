@@ -174,16 +174,16 @@ fn liveness_is_suspended_with_a_reason_if_requirements_are_not_met() {
         why(elect_after_recovery(&[0, 1], |_| ())),
         "only 2 of 5 servers recovered, not a majority"
     );
-    let slow = why(elect_after_recovery(&[0, 1, 2], |spec| {
-        let min = Duration::millis(1);
-        let max = Duration::millis(140);
-        spec.link.delay = sim_engine::Delay::Uniform { min, max };
-    }));
-    assert_eq!(slow, "a reply can take 288 ms, but the minimum election timeout is 150 ms");
-    let lossy = why(elect_after_recovery(&[0, 1, 2], |spec| spec.link.loss = 60_000));
-    assert_eq!(lossy, "the message loss is too high");
-    let patient = why(elect_after_recovery(&[0, 1, 2], |spec| spec.config = RaftConfig::etcd()));
-    assert_eq!(patient, "an election can take 11400 ms, but the time limit is 1900 ms");
+    // Settings that guarantee nothing matter only if no leader is elected.
+    let lossy = elect_after_recovery(&[0, 1, 2], |spec| spec.link.loss = 60_000);
+    assert_eq!(lossy.status(), Status::Held);
+    let patient = elect_after_recovery(&[0, 1, 2], |spec| spec.config = RaftConfig::etcd());
+    assert_eq!(patient.status(), Status::Held);
+    let delay = sim_engine::Delay::Fixed(Duration::millis(400));
+    let slow = why(elect_after_recovery(&[0, 1, 2], |spec| spec.link.delay = delay));
+    assert!(slow.ends_with("808 ms, but the minimum election timeout is 150 ms"), "{slow}");
+    let silent = why(elect_after_recovery(&[0, 1, 2], |spec| spec.link.loss = 1_000_000));
+    assert!(silent.ends_with("the message loss is too high"), "{silent}");
     let half = why(elect_after_recovery(&[0, 1, 2], |spec| {
         let from = Some(vec![Selector::Node(NodeId::new(0))]);
         let to = Some(vec![Selector::Node(NodeId::new(4))]);

@@ -1,7 +1,7 @@
 //! The counts that a summary has gained since its fields were released.
 //!
-//! Other crates build a [`SweepSummary`] from its fields, so it cannot get more. These counts travel
-//! as a row of `exempt` for no invariant; its JSON has them as keys of their own.
+//! Other crates build a [`SweepSummary`] from its fields, so it cannot get more. These counts are
+//! a row of `exempt` for no invariant; its JSON has them as keys of their own.
 
 use std::cmp::Reverse;
 
@@ -28,7 +28,7 @@ pub struct Further {
     /// The seeds in which a liveness property held only after its time limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub late: Option<Overdue>,
-    /// The seeds in which one never held, under settings for which no worst case is known.
+    /// The seeds in which one never held, but no worst case is known, or a step ended the wait.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unrecovered: Option<Overdue>,
 }
@@ -140,8 +140,8 @@ impl SweepSummary {
         let run = count(self.seeds.run, "seed");
         let length = Duration::millis(longest_ms);
         Some(format!(
-            "{seeds} of {run} recovered late; the longest, seed {longest_seed}, took up to {length} \
-             for `{invariant}`"
+            "{seeds} of {run} recovered late; the longest, seed {longest_seed}, took up to \
+             {length} for `{invariant}`"
         ))
     }
 
@@ -152,7 +152,7 @@ impl SweepSummary {
         let run = count(self.seeds.run, "seed");
         let length = Duration::millis(longest_ms);
         Some(format!(
-            "{seeds} of {run} did not recover, and their settings guarantee no recovery; seed \
+            "{seeds} of {run} did not recover, and have no verdict; seed \
              {longest_seed} after {length}: {why}"
         ))
     }

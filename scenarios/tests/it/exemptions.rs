@@ -64,6 +64,7 @@ fn limits_of_wipes_addresses_and_old_votes_are_named() {
         ("cluster-ping-is-lost", "", "members-rejoin", "lost with the power of its peer"),
         ("sentinel-wiped-voter-splits-the-epoch", "", "failed-master-replaced", "at epoch 0"),
         ("sentinel-misses-a-failover", "", "failed-master-replaced", "has missed a failover"),
+        ("redis-full-sync-loop", "", "replicas-catch-up", "client-output-buffer-limit"),
         ("sentinel-counted-twice", "", "failed-master-replaced", "counts twice"),
         ("sentinel-slow-votes-split", "", "failed-master-replaced", "slow requests"),
         ("cluster-new-owner-stays-down", "", "views-converge", "with its former owner"),
@@ -240,7 +241,7 @@ fn the_own_time_limit_of_a_quorum_client_can_suspend_liveness() {
 }
 
 #[test]
-fn only_a_wait_that_needs_a_replica_can_suspend_liveness() {
+fn a_wait_for_replicas_does_not_suspend_liveness() {
     let folder = Folder::new("exemptions-wait");
     let mut run = read("catalog/redis/redis-replication-chaos.json");
     run["variants"] = json!([]);
@@ -253,5 +254,7 @@ fn only_a_wait_that_needs_a_replica_can_suspend_liveness() {
     }
     let mutated = "wait-0.json --mutant loading-after-restart";
     assert_result(&folder, mutated, 1, "violated operations-succeed");
-    assert_result(&folder, "wait-1.json", 0, "suspended operations-succeed");
+    assert_result(&folder, "wait-1.json", 0, "held operations-succeed");
+    let mutated = "wait-1.json --mutant loading-after-restart";
+    assert_result(&folder, mutated, 1, "violated operations-succeed");
 }

@@ -122,7 +122,8 @@ fn halving(setting: &str, value: &str) -> String {
 }
 
 #[test]
-fn a_scripted_outage_shrinks_if_the_setting_of_its_wait_is_halved() {
+#[ignore = "slow; `.ci/run thorough` runs it"]
+fn sampled_scripted_outage_shrinks_if_the_setting_of_its_wait_is_halved() {
     let experiments: Vec<Value> =
         serde_json::from_str(include_str!("../testdata/outages/waits.json")).unwrap();
     let mut wrong = Vec::new();
@@ -166,7 +167,8 @@ fn outages_of(words: &str) -> Option<Vec<Value>> {
 }
 
 #[test]
-fn each_outage_of_the_catalog_shrinks_with_each_setting_that_it_names() {
+#[ignore = "slow; `.ci/run thorough` runs it"]
+fn sampled_each_outage_of_the_catalog_shrinks_with_each_setting_that_it_names() {
     let mut wrong = Vec::new();
     let mut proved = 0;
     let millis = |value: &Value, field: &str| value[field].as_f64().unwrap();
@@ -216,6 +218,7 @@ fn seeds() -> Range<u64> {
 /// Another setting changes the whole run, and so the number of outages: only the mean length of a
 /// part can be compared. A setting that cannot be halved is not proved.
 #[test]
+#[ignore = "slow; `.ci/run thorough` runs it"]
 fn sampled_waits_under_random_faults_shrink_if_their_settings_are_halved() {
     let mut all_named = 0.0;
     let mut all_proved = 0.0;

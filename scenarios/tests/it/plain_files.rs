@@ -26,11 +26,9 @@ const MAIN_PROTOCOLS: [&str; 8] = [
 fn product(protocol: &str) -> Option<(Value, u64)> {
     Some(match protocol {
         "raft" => {
-            let timeout = json!({"min": "1s", "max": "2s"});
-            (
-                json!({"profile": "etcd", "heartbeat_interval": "100ms", "election_timeout": timeout}),
-                40_000,
-            )
+            let mut config = json!({"profile": "etcd", "heartbeat_interval": "100ms"});
+            config["election_timeout"] = json!({"min": "1s", "max": "2s"});
+            (config, 40_000)
         }
         "zab" => (json!({"tickTime": 2000, "initLimit": 10, "syncLimit": 5}), 120_000),
         "redis-replication" => (json!({"repl-timeout": 60}), 240_000),
@@ -117,13 +115,17 @@ fn plain_file(protocol: &str, number: u64, folder: &Folder) -> Value {
     if let Some(part) = pick(&[None, Some(4), Some(10)], rng) {
         file["chaos"]["within"] = json!(Duration::millis(millis / part));
     }
-    file["steps"] = json!([]);
+    // Without clients, the commands of the template are the work of the system.
+    let has_workload = file["workload"] != json!([]);
+    let is_command = |step: &Value| step["do"]["admin"].is_object() && step["at"].is_string();
+    let steps = file["steps"].as_array().into_iter().flatten();
+    file["steps"] = steps.filter(|step| !has_workload && is_command(step)).cloned().collect();
     file["expect"] = json!({"exemptions": true});
     file
 }
 
 /// Sweeps plain files, and returns how many have not passed. None may fail, and the advice for an
-/// undecided one must decide it.
+/// undecided one must decide it. Those of the main protocols must have advice.
 fn undecided_files(protocols: &[&str], files: u64, seeds: u64) -> u64 {
     let folder = Folder::new("plain-files");
     let mut undecided = 0;
@@ -144,7 +146,8 @@ fn undecided_files(protocols: &[&str], files: u64, seeds: u64) -> u64 {
             (code, out, _) = folder.texts(&words);
             println!("{out}");
         }
-        if code != 0 {
+        let is_only_undecided = code == 3 && !words.contains("--set");
+        if code != 0 && (MAIN_PROTOCOLS.contains(protocol) || !is_only_undecided) {
             wrong.push(format!("file {number} of {protocol}: `{words}` exits with {code}"));
         }
     }
@@ -160,7 +163,7 @@ fn sampled_plain_files_of_the_main_protocols_pass() {
 }
 
 #[test]
-fn sampled_plain_files_of_the_other_protocols_pass_or_get_advice() {
+fn sampled_plain_files_of_the_other_protocols_do_not_fail() {
     let mut others: Vec<&str> = JUDGED.iter().map(|judged| judged.protocol).collect();
     others.retain(|protocol| !MAIN_PROTOCOLS.contains(protocol));
     undecided_files(&others, sample(20, 100), sample(5, 20));

@@ -81,7 +81,8 @@ fn shards_of_a_small_sample_have_the_verdict_of_the_whole() {
 fn a_recovery_that_no_seed_judges_is_undecided() {
     let folder = with_chaos();
     for seeds in [1, 20] {
-        let sweep = format!("sweep chaos.json --set chaos.within=1ms --seeds {seeds}");
+        let sweep =
+            format!("sweep chaos.json --set chaos.within=1ms --set chaos.core=n1 --seeds {seeds}");
         assert_result(&folder, &sweep, 3, "`election-liveness` was judged in no seed");
     }
 }

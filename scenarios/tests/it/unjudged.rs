@@ -25,21 +25,63 @@ fn assert_advice_suffices(scenario: &Value, reason: &str) {
 }
 
 #[test]
-fn a_short_recovery_has_its_reason_and_a_time_that_suffices() {
-    let mut scenario = orders();
-    scenario["duration"] = json!("2s");
-    scenario["chaos"] = json!({"kinds": ["partition", "crash"], "within": "500ms"});
-    assert_advice_suffices(&scenario, "an election can take 1800 ms");
-    assert_result(&folder_with(&scenario), "orders.json", 0, "--set chaos.within=2s");
+fn a_late_recovery_fails_only_if_its_property_is_named() {
+    let folder = folder_with(&restart_of_all("20ms"));
+    assert_result(&folder, "sweep orders.json --seeds 5", 0, "5 of 5 seeds recovered late");
+    let named = r#"sweep orders.json --seeds 5 --set expect={"holds":["election-liveness"]}"#;
+    assert_result(&folder, named, 1, "`election-liveness` was late");
+    // The worst case takes 1800 ms.
+    assert_result(&folder_with(&restart_of_all("1s")), named, 0, "as expected");
 }
 
 #[test]
-fn a_step_whose_recovery_is_never_judged_is_undecided() {
+fn a_liveness_bug_is_violated_however_short_the_time_limit_is() {
+    let folder = Folder::new("unjudged");
+    let words = "sweep txn2-chaos --seeds 40 --set chaos.within=20ms --set expect.holds=all";
+    assert_result(&folder, words, 0, "recovered late");
+    assert_result(&folder, &format!("{words} --mutant never-ask"), 1, "`termination` was violated");
+}
+
+#[test]
+fn a_failure_without_a_worst_case_has_its_reason_and_a_change_that_suffices() {
+    let mut scenario = restart_of_all("1s");
+    scenario["network"] = json!({"delay": "400ms"});
+    assert_advice_suffices(&scenario, "but the minimum election timeout is");
+}
+
+#[test]
+fn a_sweep_without_a_time_limit_says_that_recovery_was_not_checked() {
+    let words =
+        r#"sweep zab-chaos --seeds 3 --set chaos.within=null --set expect={"exemptions":true}"#;
+    assert_result(&Folder::new("unjudged"), words, 0, "recovery was not checked");
+}
+
+#[test]
+fn a_client_that_works_off_its_queue_is_late() {
+    let words = "sweep zab-chaos --randomize --seeds 99500236..99500237";
+    assert_result(&Folder::new("unjudged"), words, 0, "recovered late");
+}
+
+#[test]
+fn a_step_that_ends_the_wait_for_a_recovery_leaves_it_undecided() {
+    let recover = json!({"recover": {"nodes": "server", "within": "1s"}});
+    for action in [recover, json!({"crash": {"node": "n1"}})] {
+        let mut scenario = restart_of_all("20ms");
+        scenario["steps"].as_array_mut().unwrap().push(json!({"at": "1050ms", "do": action}));
+        assert_result(&folder_with(&scenario), "sweep orders.json --seeds 3", 3, "did not recover");
+    }
+}
+
+/// All servers crash, and must elect a leader within this time.
+fn restart_of_all(within: &str) -> Value {
     let mut scenario = orders();
     scenario["chaos"] = json!(null);
-    let recover = json!({"nodes": "server", "within": "20ms"});
-    scenario["steps"] = json!([{"at": "1s", "do": {"recover": recover}}]);
-    assert_result(&folder_with(&scenario), "test orders.json", 3, "an election can take");
+    scenario["duration"] = json!("3s");
+    scenario["steps"] = json!([
+        {"at": "900ms", "do": {"crash": {"node": "server"}}},
+        {"at": "1s", "do": {"recover": {"nodes": "server", "within": within}}},
+    ]);
+    scenario
 }
 
 #[test]

@@ -52,7 +52,10 @@ fn with(mut scenario: Value, pointer: &str, value: Value) -> Value {
 }
 
 fn without_recovery() -> Value {
-    with(orders(), "/chaos/within", json!("500ms"))
+    let mut scenario = with(orders(), "/chaos/within", json!("500ms"));
+    // One server of three is no majority.
+    scenario["chaos"]["core"] = json!("n1");
+    scenario
 }
 
 #[test]

@@ -218,6 +218,9 @@ impl<N: Node> InvariantChecks<N> {
         let excuse = recovery.declarations.excuse.take();
         let is_repeatable = recovery.declarations.is_repeatable.take();
         if recovery.phase != Phase::Ends {
+            if invariant.suspension_reason().is_some() {
+                self.overtime.give_up(index);
+            }
             return result;
         }
         let length = recovery.window.length();

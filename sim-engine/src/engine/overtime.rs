@@ -55,9 +55,19 @@ enum State {
 impl Overtime {
     pub(super) fn begin_recovery(&mut self) {
         self.doublings = 0;
-        self.open.clear();
-        self.failures
-            .retain(|_, failure| matches!(failure.state, State::Late | State::Unrecovered));
+        self.failures.retain(|_, failure| failure.state != State::Excused);
+        for index in std::mem::take(&mut self.open) {
+            self.give_up(index);
+        }
+    }
+
+    /// Ends the wait for a property, because another fault or recovery has begun.
+    pub(super) fn give_up(&mut self, index: usize) {
+        if let Some(failure) = self.failures.get_mut(&index)
+            && failure.state == State::Waiting
+        {
+            failure.state = State::Unrecovered;
+        }
     }
 
     pub(super) fn is_open(&self, index: usize) -> bool {

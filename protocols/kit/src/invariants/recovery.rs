@@ -156,6 +156,12 @@ impl RecoveryWatch {
         recovery.phase == Phase::Ends && self.suspension.is_none()
     }
 
+    /// Returns why a failure at this time has an excuse. The lack of a failure is then no evidence,
+    /// since such a recovery can have too few operations to show one.
+    pub(super) fn shortfall(&self, now: Instant) -> Option<&str> {
+        self.shortfall.reason(now)
+    }
+
     /// Returns `true` during a recovery.
     pub const fn is_on(&self) -> bool {
         self.is_on
@@ -254,7 +260,7 @@ impl<N: Recovers> Invariant<N> for RequestsAnswered<N> {
             return Ok(());
         }
         self.exercised += check_waits(recovery)?;
-        Ok(())
+        if self.watch.shortfall(recovery.at).is_some() { check_any_reply(recovery) } else { Ok(()) }
     }
 
     fn suspension_reason(&self) -> Option<&str> {
@@ -264,6 +270,28 @@ impl<N: Recovers> Invariant<N> for RequestsAnswered<N> {
     fn exercised(&self) -> u64 {
         self.exercised
     }
+}
+
+/// Checks that each client that has given up an operation of the recovery has also got a reply.
+fn check_any_reply<N: Node>(recovery: &Recovery<'_, N>) -> Result<(), Violation> {
+    let mut has_reply = vec![false; recovery.node_list().len()];
+    let mut given_up = Vec::new();
+    for record in &recovery.history.operations {
+        let Some(ended) = record.ended.as_ref().filter(|it| it.at > recovery.window.since) else {
+            continue;
+        };
+        if !matches!(ended.ending, Ending::Unknown(_)) {
+            has_reply[record.client.index()] = true;
+        } else if record.invoked_at >= recovery.window.since && recovery.is_up(record.client) {
+            given_up.push(record);
+        }
+    }
+    let Some(record) = given_up.iter().find(|it| !has_reply[it.client.index()]) else {
+        return Ok(());
+    };
+    let client = recovery.node_list().name(record.client);
+    let why = format!("{client} has got no reply since the recovery");
+    Err(Violation::new(why, [record.invoked, recovery.event]))
 }
 
 /// Checks that no client has waited too long. Returns the number of clients with operations.

@@ -63,6 +63,12 @@ impl Shortfall {
         None
     }
 
+    /// The unmet requirement at this time, preferably one that no time would meet.
+    pub(super) fn reason(&self, now: Instant) -> Option<&str> {
+        let worst_case = self.worst_case.as_ref().filter(|(end, _)| now < *end);
+        self.no_bound.as_deref().or(worst_case.map(|(_, reason)| reason.as_str()))
+    }
+
     /// The excuse for a failure at this time.
     pub(super) fn excuse(&self, now: Instant) -> Option<Excuse> {
         match &self.worst_case {

@@ -33,13 +33,15 @@ const ROUND_TRIPS_MAX: u64 = 4;
 #[derive(Clone, Debug)]
 pub struct OperationsSucceed<N> {
     watch: RecoveryWatch,
+    /// Why the operations of the last recovery allow no verdict.
+    suspension: Option<String>,
     exercised: u64,
     node: PhantomData<N>,
 }
 
 impl<N> Default for OperationsSucceed<N> {
     fn default() -> Self {
-        Self { watch: RecoveryWatch::default(), exercised: 0, node: PhantomData }
+        Self { watch: RecoveryWatch::default(), suspension: None, exercised: 0, node: PhantomData }
     }
 }
 
@@ -114,6 +116,22 @@ fn violation<N: Recovers>(
     Violation::new(why, last.map(|ended| ended.event).into_iter().chain([recovery.event]))
 }
 
+/// Returns why a recovery without failures has shown no success either. `shortfall` is the
+/// requirement that it lacks.
+fn lack_of_evidence<N: Recovers>(recovery: &Recovery<'_, N>, shortfall: &str) -> Option<String> {
+    let operations = &recovery.history.operations;
+    let last_end = operations.iter().filter_map(|it| Some(it.ended.as_ref()?.at)).max()?;
+    if last_end < recovery.window.since + reply_limit(recovery) {
+        return Some("no operation has ended in the last quarter of the recovery".to_owned());
+    }
+    // Each update can have had a reason to fail, such as a rival that failed, too.
+    let updates = operations.iter().filter(|it| !matches!(it.operation, Operation::Read { .. }));
+    let ends = updates.filter_map(|it| it.ended.as_ref());
+    let mut ends = ends.filter(|ended| ended.at > recovery.window.since).peekable();
+    ends.peek()?;
+    ends.all(|ended| !matches!(ended.ending, Ending::Ok(_))).then(|| shortfall.to_owned())
+}
+
 impl<N: Recovers> Invariant<N> for OperationsSucceed<N> {
     fn name(&self) -> &'static str {
         OPERATIONS_SUCCEED.name
@@ -128,6 +146,7 @@ impl<N: Recovers> Invariant<N> for OperationsSucceed<N> {
     }
 
     fn recovery(&mut self, recovery: &Recovery<'_, N>) -> Result<(), Violation> {
+        self.suspension = None;
         if !self.watch.is_due(recovery) || check_waits(recovery).is_err() {
             return Ok(());
         }
@@ -137,6 +156,7 @@ impl<N: Recovers> Invariant<N> for OperationsSucceed<N> {
         let settling_time = N::settling_time(recovery);
         let settled = recovery.window.since + settling_time;
         let last_quarter = recovery.window.since + reply_limit(recovery);
+        let shortfall = self.watch.shortfall(recovery.at);
         let mut early_failure = None;
         for (class, Attempts { failed, last_success }) in attempts(recovery) {
             let ends_well = failed.is_empty() && last_success >= Some(last_quarter);
@@ -151,9 +171,14 @@ impl<N: Recovers> Invariant<N> for OperationsSucceed<N> {
                 if last_success.is_none() || began >= Some(last_quarter) {
                     early_failure = Some((class, failed));
                 }
+            } else if shortfall.is_some() && class.key.is_none() && last_success.is_none() {
+                early_failure = Some((class, failed));
             }
         }
-        let Some((class, failed)) = early_failure else { return Ok(()) };
+        let Some((class, failed)) = early_failure else {
+            self.suspension = shortfall.and_then(|reason| lack_of_evidence(recovery, reason));
+            return Ok(());
+        };
         recovery.excuse(match too_slow("a recovery", settling_time, reply_limit(recovery)) {
             Some(why) => Excuse::Time(why),
             None => Excuse::NoBound("none of them began late enough".to_owned()),
@@ -162,7 +187,7 @@ impl<N: Recovers> Invariant<N> for OperationsSucceed<N> {
     }
 
     fn suspension_reason(&self) -> Option<&str> {
-        self.watch.suspension_reason()
+        self.suspension.as_deref().or_else(|| self.watch.suspension_reason())
     }
 
     fn exercised(&self) -> u64 {

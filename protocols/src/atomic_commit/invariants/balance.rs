@@ -23,6 +23,8 @@ pub struct TotalBalance {
     transactions: Vec<Transaction>,
     /// The change of each participant's balance per transaction.
     delta: Table<Option<i64>>,
+    /// By how much the initial disks differ from the accounts of the roles, which they override.
+    initial_excess: Option<i64>,
     suspicions: Suspicions,
     exercised: u64,
 }
@@ -75,6 +77,8 @@ impl Invariant<CommitNode> for TotalBalance {
     }
 
     fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
+        // No transaction has committed before the first fact.
+        self.initial_excess.get_or_insert_with(|| stored_excess(look));
         self.suspicions.note_step(look);
         for (event, fact) in look.facts() {
             if let Fact::Began { plan } = fact {
@@ -157,7 +161,7 @@ impl TotalBalance {
         let logs: Vec<&Log> = node_list.ids().map(|id| final_log(end, id)).collect();
         // A node can crash after its record is on disk and before it emits the fact.
         let mut committed = BTreeSet::new();
-        let mut expected = 0_i64;
+        let mut expected = self.initial_excess?;
         let mut found = 0_i64;
         for known in &self.transactions {
             let Some(plan) = known.plan.as_deref() else { continue };
@@ -184,6 +188,18 @@ impl TotalBalance {
         }
         Some((expected, found))
     }
+}
+
+/// The sum of the balances on the disks, less that of the same accounts in the roles.
+fn stored_excess(look: &Look<'_, CommitNode>) -> i64 {
+    let mut excess = 0_i64;
+    for (id, accounts) in participants(look.node_list()) {
+        for (key, of_role) in accounts {
+            let stored = look.durable(id).store.get(key).unwrap_or(of_role);
+            excess = excess.wrapping_add(stored.wrapping_sub(*of_role));
+        }
+    }
+    excess
 }
 
 /// True if the key is an account of this participant and not a key that all participants store.

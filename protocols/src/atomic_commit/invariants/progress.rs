@@ -9,7 +9,7 @@ use crate::atomic_commit::config::{Config, Phases};
 use crate::atomic_commit::roles::CommitRole;
 use crate::atomic_commit::{CommitNode, Server};
 use crate::kit::time_bounds::{Delays, Timeout};
-use crate::kit::{RecoveringService, impairment, round_trip, servers};
+use crate::kit::{RecoveringService, impairment, round_trip, servers, too_slow};
 
 type Recovery<'a> = sim_engine::Recovery<'a, CommitNode>;
 
@@ -49,6 +49,15 @@ fn short_timeout(recovery: &Recovery<'_>) -> Option<String> {
         return Some("the network loses messages at all times".to_owned());
     }
     timeouts(recovery.config(), Delays::usual(recovery)).into_iter().find_map(Timeout::suspension)
+}
+
+/// A reply can wait for old transactions to be decided, and for its client to repeat the request.
+fn short_recovery(recovery: &Recovery<'_>) -> Option<String> {
+    let config = recovery.config();
+    let decision =
+        decision_time(config, recovery.node_list(), recovery.usual_link(), recovery.usual_disk());
+    let repetition = config.client_retry.min(config.client_give_up).times(2);
+    too_slow("a reply", decision.max(repetition), recovery.window.length())
 }
 
 /// A participant whose locks are those of a transaction from the time of the faults. `termination`
@@ -130,6 +139,7 @@ impl RecoveringService for Server {
         let all: Vec<NodeId> = servers(recovery.node_list()).collect();
         impairment(recovery, &all)
             .or_else(|| short_timeout(recovery))
+            .or_else(|| short_recovery(recovery))
             .or_else(|| old_doubt(recovery))
             .or_else(|| all.iter().find_map(|id| read_only(recovery, *id)))
     }

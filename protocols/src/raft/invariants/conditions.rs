@@ -4,7 +4,7 @@
 use sim_engine::{Duration, NodeId, Phase};
 
 use super::timing::Timing;
-use crate::kit::{RecoveringService, impairment, too_slow, with_clients};
+use crate::kit::{RecoveringService, impairment, reply_limit, too_slow, with_clients};
 use crate::raft::RaftNode;
 use crate::raft::config::Profile;
 use crate::raft::server::Server;
@@ -57,6 +57,7 @@ impl RecoveringService for Server {
         unstable_leader(recovery)
             .or_else(|| Some(Timing::of(recovery).obstacle_to_clients()?.why))
             .or_else(|| lagging_majority(recovery))
+            .or_else(|| too_slow("a reply", Timing::of(recovery).search(), reply_limit(recovery)))
     }
 }
 

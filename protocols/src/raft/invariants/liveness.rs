@@ -211,6 +211,13 @@ impl FollowersCatchUp {
             || self.allegiances.is_followed(recovery.memory(id))
     }
 
+    /// Why a member that is still receiving entries cannot have all of them yet.
+    fn backlog(&self, member: &Member, recovery: &Recovery<'_>) -> Option<String> {
+        recovery.memory(member.id)?.server().filter(|server| server.commit < self.target)?;
+        Self::slow_transfer(member, member.backlog, recovery)
+            .or_else(|| self.slow_first_commit(recovery))
+    }
+
     fn check(&self, member: &Member, recovery: &Recovery<'_>) -> Result<(), Violation> {
         // A learner is no part of the conditions for an election.
         let is_connected = |other: &Member| recovery.are_connected(member.id, other.id);
@@ -222,10 +229,6 @@ impl FollowersCatchUp {
         let Some(server) = server else { return Ok(()) };
         let name = recovery.node_list().name(member.id);
         let why = if server.commit < self.target {
-            let own = Self::slow_transfer(member, member.backlog, recovery);
-            if let Some(why) = own.or_else(|| self.slow_first_commit(recovery)) {
-                recovery.excuse(Excuse::Time(why));
-            }
             format!("{name} has not learned that log index {} is committed", self.target)
         } else if self.allegiances.0.is_empty() || self.has_rejoined(member.id, recovery) {
             // `election-liveness` reports a recovery without any leader.
@@ -272,7 +275,16 @@ impl Invariant<RaftNode> for FollowersCatchUp {
             return Ok(());
         }
         self.exercised += 1;
-        self.members.iter().try_for_each(|member| self.check(member, recovery))
+        let failures = self.members.iter().filter_map(|member| {
+            Some((self.check(member, recovery).err()?, self.backlog(member, recovery)))
+        });
+        // The excuse of one member must not hide another.
+        let first = failures.min_by_key(|(_, backlog)| backlog.is_some());
+        let Some((failure, backlog)) = first else { return Ok(()) };
+        if let Some(why) = backlog {
+            recovery.excuse(Excuse::Time(why));
+        }
+        Err(failure)
     }
 
     fn suspension_reason(&self) -> Option<&str> {

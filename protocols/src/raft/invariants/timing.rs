@@ -134,11 +134,16 @@ impl<'a> Timing<'a> {
         self.restarts_timeouts() && timeout.min + self.round() >= timeout.max
     }
 
+    /// The time in which a client tries each server once.
+    pub(super) fn search(&self) -> Duration {
+        self.config.client_retry.times(self.servers)
+    }
+
     /// The time for an election and for a client to find the leader, or why neither is guaranteed.
     pub(crate) fn recovery_time(&self) -> Result<Duration, &'static str> {
         match self.obstacle_to_elections().or_else(|| self.obstacle_to_clients()) {
             Some(obstacle) => Err(obstacle.kind),
-            None => Ok(self.unlucky_election(true) + self.config.client_retry.times(self.servers)),
+            None => Ok(self.unlucky_election(true) + self.search()),
         }
     }
 }

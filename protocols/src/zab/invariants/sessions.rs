@@ -7,6 +7,7 @@ use sim_engine::{EventId, InvariantInfo, Look, NodeId, Reads, Violation};
 
 use super::info;
 use crate::kit::{Checked, FactInvariant, ServiceNode};
+use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;
@@ -66,6 +67,8 @@ impl FactInvariant<ZabNode> for SessionOrder {
 pub struct EphemeralLifetime {
     /// The client and the number of each session that a leader has ended.
     ended: BTreeSet<(NodeId, u64)>,
+    /// The last reply that each client has received, which shows its session in use.
+    last_replies: VecMap<NodeId, EventId>,
 }
 
 impl FactInvariant<ZabNode> for EphemeralLifetime {
@@ -77,7 +80,7 @@ impl FactInvariant<ZabNode> for EphemeralLifetime {
     );
 
     fn reads(_: &ZabConfig) -> Reads {
-        Reads::facts(SESSIONS)
+        Reads::facts(SESSIONS).and(Reads::facts(REPLIES))
     }
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, ZabNode>) -> Checked {
@@ -92,10 +95,15 @@ impl FactInvariant<ZabNode> for EphemeralLifetime {
             {
                 let node_list = look.node_list();
                 let name = node_list.name(look.node);
+                let reply = self.last_replies.get(client).copied();
                 let client = node_list.name(*client);
                 let why =
                     format!("{name} deleted {path}, although the session of {client} is open");
-                Err(Violation::new(why, [event]))
+                Err(Violation::new(why, reply.into_iter().chain([event])))
+            }
+            Fact::ReplyReceived { .. } => {
+                self.last_replies.insert(look.node, event);
+                Ok(false)
             }
             Fact::EphemeralRemoved { .. } => Ok(true),
             _ => Ok(false),

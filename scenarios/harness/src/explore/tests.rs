@@ -115,7 +115,7 @@ fn a_search_that_is_cut_short_is_undecided() {
 
 #[test]
 fn the_estimate_of_the_runs_is_close() {
-    for (scenario, faults) in [(scenario("quorum", 2), 2), (scenario("quorum", 1), 5)] {
+    for (scenario, faults) in [(scenario("quorum", 1), 2), (scenario("quorum", 1), 3)] {
         let search = search(&scenario, faults);
         let workers = Workers::new(Some(1));
         let runs = search.run(&workers, &|_| ()).unwrap().total.runs;

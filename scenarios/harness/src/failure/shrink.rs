@@ -349,9 +349,28 @@ mod tests {
 
     #[test]
     fn result_does_not_depend_on_the_number_of_threads() {
-        let failure = found("no-log-check", "leader-completeness");
+        let scenario = fake::shipped("raft-outdated-candidate").unwrap();
+        let prepared = prepare(&scenario, "raft", Some("no-log-check")).unwrap();
+        let failure = Failure::of(&scenario, &prepared, 0, "leader-completeness", String::new());
+        let failure = failure.unwrap();
         let small = |jobs| shrink(&failure, &Workers::new(Some(jobs))).unwrap().failure.text();
         assert_eq!(small(1), small(3));
+    }
+
+    #[test]
+    fn the_panic_of_a_node_is_saved_minimized_replayed_and_drawn() {
+        let scenario = fake::registry().parse("f.json", fake::SCENARIO).unwrap();
+        let prepared = prepare(&scenario, scenario.systems()[0], Some("blunder")).unwrap();
+        let of = |seed| Failure::of(&scenario, &prepared, seed, "node-assertions", String::new());
+        let failure = (0..20).find_map(|seed| of(seed).ok()).unwrap();
+        let small = shrink(&failure, &Workers::new(Some(1))).unwrap().failure;
+        let again = Failure::parse(&fake::registry(), "again.json", &small.text()).unwrap();
+        let why = again.find_violation().unwrap().unwrap().why;
+        assert!(why.contains("fake.rs:") && why.ends_with("a blunder"), "{why}");
+        let ready = again.ready().unwrap();
+        let report = crate::run::recorded(&ready.prepared, ready.seed, String::new());
+        let svg = (reports::formats::find("svg").unwrap().render)(&report);
+        assert!(svg.contains("blunder"));
     }
 
     #[test]

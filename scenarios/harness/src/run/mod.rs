@@ -31,6 +31,7 @@ mod targets;
 #[cfg(test)]
 mod tests;
 mod typed;
+mod typed_nodes;
 mod workload;
 
 pub use judge::{Expectation, judge};

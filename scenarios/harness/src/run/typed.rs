@@ -1,10 +1,9 @@
 //! The generic part. It is small because it is compiled for each protocol.
 
 use sim_engine::{
-    Action, Admin, Branch, Chaos, ChaosKind, DiskSpec, Durable, Duration, Fault, FaultCount,
-    FilterAction, History, Instant, Interception, Link, Mutant, Node, NodeId, NodeList, NodeSpec,
-    Outcome, PlannedOperation, Protocol, Recording, Role, SetupError, SetupPart, Simulation, Spec,
-    Step, Topology, Trace, Trigger,
+    Action, Admin, Branch, Chaos, ChaosKind, DiskSpec, Duration, Fault, FaultCount, FilterAction,
+    History, Instant, Interception, Link, Mutant, Node, NodeId, NodeList, Outcome,
+    PlannedOperation, Protocol, Recording, Simulation, Spec, Step, Topology, Trace, Trigger,
 };
 
 use super::incident::{Observer, Spelling};
@@ -14,10 +13,10 @@ use super::protocol::{
     Built, Delays, Draft, Drawn, Extent, Facts, Fork, Runner, Timetable, Variation,
 };
 use super::steps::{AdminFile, Planned, add_node_steps, moving_steps, plan_chaos, plan_steps};
+use super::typed_nodes::{check_roles, complaint, durables, node_list};
 use super::workload::Workloads;
 use super::{command_nodes, kills, panics};
-use crate::check::{NodeFile, nodes_path};
-use crate::document::{Complaint, Path, suggest, typed};
+use crate::document::{Complaint, Path, typed};
 use crate::file::{OperationAtFile, step_of_fault};
 
 /// Types the parts that belong to the protocol, and checks all names.
@@ -327,65 +326,6 @@ impl<P: Protocol> Typed<P> {
         }
         steps
     }
-}
-
-fn node_list<P: Protocol>(
-    node_specs: &[NodeFile<'_>],
-) -> Result<NodeList<<P::Node as Node>::Role>, Complaint> {
-    let node_spec = |node_spec: &NodeFile<'_>| {
-        let role: <P::Node as Node>::Role = typed(node_spec.role, &node_spec.path.key("role"))?;
-        Ok(NodeSpec {
-            name: node_spec.name.clone(),
-            kind: role.kind().to_owned(),
-            is_client: role.is_client(),
-            role,
-            place: node_spec.place.map(str::to_owned),
-        })
-    };
-    Ok(NodeList::new(node_specs.iter().map(node_spec).collect::<Result<_, Complaint>>()?))
-}
-
-fn durables<P: Protocol>(
-    node_specs: &[NodeFile<'_>],
-    node_list: &NodeList<<P::Node as Node>::Role>,
-) -> Result<Vec<<P::Node as Node>::Durable>, Complaint> {
-    let durable = |node_spec: &NodeFile<'_>| match node_spec.durable {
-        None => Ok(<P::Node as Node>::Durable::default()),
-        Some(value) => {
-            let path = node_spec.path.key("durable");
-            let initial = typed(value, &path)?;
-            <P::Node as Node>::Durable::initial(&initial, &|name| node_list.find(name))
-                .map_err(|what| Complaint::new(&path, what))
-        }
-    };
-    node_specs.iter().map(durable).collect()
-}
-
-/// Checks that no place has the name of a role, because selectors accept both.
-fn check_roles<R>(node_list: &NodeList<R>, topology: Option<&Topology>) -> Result<(), Complaint> {
-    let room_of = |kind: &str| topology.is_some_and(|topology| topology.has_location(kind));
-    match node_list.iter().find(|(_, node_spec)| room_of(&node_spec.kind)) {
-        None => Ok(()),
-        Some((_, node_spec)) => {
-            let what = format!("`{}` is a role; a place must have another name", node_spec.kind);
-            Err(Complaint::new(&Path::root().key("topology"), what))
-        }
-    }
-}
-
-/// The complaint of a protocol about its nodes, with the path of the node.
-fn complaint(misfit: &SetupError, draft: &Draft<'_>) -> Complaint {
-    let path = match misfit.at {
-        SetupPart::Config => Path::root().key("systems").index(draft.system).key("config"),
-        SetupPart::NodeList => nodes_path(draft.file, draft.system),
-        SetupPart::Role(id) => draft.node_specs[id.index()].path.key("role"),
-        SetupPart::Disk(id) => draft.node_specs[id.index()].path.key("durable"),
-    };
-    let hint = misfit
-        .unknown
-        .as_ref()
-        .and_then(|(name, known)| suggest(name, known.iter().map(String::as_str)));
-    Complaint::new(&path, misfit.what.clone()).hint(hint)
 }
 
 /// Returns the command of a step, if it is a text.

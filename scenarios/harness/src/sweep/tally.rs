@@ -101,7 +101,10 @@ fn expected(sweep: &Sweep<'_>, prepared: &Prepared) -> Expected {
 /// True if the runs check liveness properties after their faults.
 fn has_recovery(sweep: &Sweep<'_>) -> bool {
     let file = &sweep.scenario.file;
-    let is_timed = |step: &StepFile| matches!(&step.action, ActionFile::Fault(Fault::Recover(it)) if it.within.is_some());
+    let is_timed = |step: &StepFile| {
+        let ActionFile::Fault(Fault::Recover(recover)) = &step.action else { return false };
+        recover.within.is_some()
+    };
     sweep.randomizes
         || file.chaos.as_ref().is_some_and(|chaos| chaos.within.is_some())
         || file.steps.iter().any(is_timed)

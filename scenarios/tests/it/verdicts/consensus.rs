@@ -70,7 +70,7 @@ fn raft_server_with_all_commits_must_still_follow_a_leader() {
 #[test]
 fn backlog_excuses_only_a_follower_that_advances() {
     let folder = with_regression("raft-backlog-takes-longer");
-    assert_result(&folder, "s.json", 0, "the transfer of the log can take");
+    assert_result(&folder, "s.json --format json", 0, "overtime_ms");
     assert_result(&folder, "s.json --mutant no-backtrack", 1, "n4 has not learned");
 }
 
@@ -97,11 +97,11 @@ fn older_data_is_a_known_limit_only_on_a_connection_without_a_new_handshake() {
 }
 
 #[test]
-fn backoff_of_votes_suspends_only_what_it_can_explain() {
+fn backoff_of_votes_makes_a_recovery_late() {
     let observer = with_regression("zab-vote-lost-on-a-half-open-link");
-    assert_result(&observer, "s.json --format json", 0, "the next vote can take");
+    assert_result(&observer, "s.json --format json", 0, "overtime_ms");
     let voters = with_regression("zab-votes-wait-for-a-retransmission");
-    assert_result(&voters, "s.json --format json", 0, "the next vote can take");
+    assert_result(&voters, "s.json --format json", 0, "overtime_ms");
     let words = "s.json --set steps.1.do.recover.within=6900ms";
     assert_result(&voters, words, 0, "held leader-established");
 }
@@ -173,7 +173,7 @@ fn a_later_accepted_epoch_is_a_known_limit_of_zookeeper() {
 }
 
 #[test]
-fn rounds_shorter_than_a_reply_suspend_the_termination_of_three_phase_commit() {
+fn rounds_shorter_than_a_reply_delay_the_termination_of_three_phase_commit() {
     let changes = [
         "config.commit_quorum=3",
         "config.doubt_timeout=500ms",
@@ -193,7 +193,12 @@ fn rounds_shorter_than_a_reply_suspend_the_termination_of_three_phase_commit() {
         r#"expect={"may-violate":["non-blocking"]}"#,
     ];
     let words = format!("txn3-chaos@combined --seed 13003873 --set {}", changes.join(" --set "));
-    assert_result(&Folder::new("short-rounds"), &words, 0, "a reply to an inquiry");
+    assert_result(
+        &Folder::new("short-rounds"),
+        &format!("{words} --format json"),
+        0,
+        "overtime_ms",
+    );
 }
 
 #[test]

@@ -40,7 +40,7 @@ ABORTED_READ = """\
 """
 
 # A valid value for each kind of value in the help.
-SAMPLES = {"A..B": "0..1", "I/N": "1/2", "TIME": "1s", "N": "1", "K": "1", "S": "1", "BOOL": "yes", "SHARE": "1"}
+SAMPLES = {"A..B": "0..1", "I/N": "1/2", "TIME": "1s", "N": "1", "K": "1", "S": "1", "BOOL": "yes", "SHARE": "1", "WIDTH": "15cm"}
 
 # The JSON outputs: a command, and the file that it writes if the output is not printed.
 OUTPUTS = [

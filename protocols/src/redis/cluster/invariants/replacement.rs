@@ -39,7 +39,7 @@ pub(super) struct MasterReplaced {
 }
 
 impl MasterReplaced {
-    /// Returns why a replica need not win an election. If it only needs more time, that is an excuse.
+    /// Returns why a replica need not win an election. A lack of time is only an excuse.
     fn obstacle(
         &mut self,
         master: NodeId,
