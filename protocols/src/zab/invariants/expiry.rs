@@ -10,7 +10,7 @@ use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
 use crate::zab::state::{Call, Session};
-use crate::zab::topics::{ROLES, SESSIONS};
+use crate::zab::topics::{REPLIES, ROLES, SESSIONS};
 
 /// [`EphemeralLifetime`], and the reason for each end of a session in the delivered messages.
 #[derive(Debug, Default)]
@@ -153,7 +153,7 @@ impl Invariant<ZabNode> for SessionLifetime {
     }
 
     fn reads(&self, _: &ZabConfig) -> Reads {
-        Reads::facts(SESSIONS.and(ROLES)).and(Reads::messages(SESSIONS))
+        Reads::facts(SESSIONS.and(ROLES).and(REPLIES)).and(Reads::messages(SESSIONS))
     }
 
     fn reads_deliveries(&self) -> bool {
