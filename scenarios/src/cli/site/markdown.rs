@@ -444,6 +444,14 @@ mod tests {
     }
 
     #[test]
+    fn a_recursive_or_huge_formula_stays_tex() {
+        let nested = format!("${}a{}$", "{".repeat(5_000), "}".repeat(5_000));
+        for text in [r"$\def\a{\a\a}\a$", nested.as_str()] {
+            assert!(!converted(text).first.contains("<math"));
+        }
+    }
+
+    #[test]
     fn the_course_links_its_terms_and_names_its_source_files() {
         let page = Page {
             path: "raft.md".to_owned(),
