@@ -1,7 +1,7 @@
 //! A finished run with its descriptions: the input of every format.
 
 use sim_engine::{
-    Ending, EventId, EventKind, InvariantInfo, Meaning, Outcome, Status, Stopped, Topology, Trace,
+    Ending, EventId, EventKind, InvariantInfo, Meaning, Outcome, Stopped, Topology, Trace,
     TraceEvent, ViolationRecord,
 };
 
@@ -98,8 +98,7 @@ impl Report {
             return self.unmet.len() == 1;
         }
         let invariants = self.outcome.invariants.iter();
-        let undecided =
-            invariants.filter(|invariant| invariant.status() == Status::Undecided).count();
+        let undecided = invariants.filter(|it| it.is_undecided && it.violation.is_none()).count();
         undecided > 0 && undecided == self.unmet.len()
     }
 

@@ -99,6 +99,12 @@ impl SweepSummary {
         row.and_then(|row| serde_json::from_str(&row.reason).ok()).unwrap_or_default()
     }
 
+    /// Adds to two of those counts.
+    #[doc(hidden)]
+    pub fn add_strict_and_excused(&mut self, strict_seeds: u64, excused_seeds: u64) {
+        self.add_further(Further { strict_seeds, excused_seeds, ..Further::default() });
+    }
+
     /// Adds to those counts.
     #[doc(hidden)]
     pub fn add_further(&mut self, more: Further) {

@@ -130,16 +130,18 @@ impl SweepSummary {
                 gaps.push(Gap::NotViolated(name.clone()));
             }
         }
+        // This explains why an invariant had nothing to check.
+        let is_unavailable = self.has_no_success() && self.has_random_faults();
         for tally in self.invariants.iter().filter(|tally| self.lacks_verdict(tally)) {
             let name = &tally.name;
             let is_named = self.expect.holds.contains(name);
             if self.is_suspended_liveness(tally) && (is_named || self.is_about_recovery(tally)) {
                 gaps.push(Gap::Suspended(name.clone()));
-            } else if is_named && tally.undecided == 0 {
+            } else if is_named && tally.undecided == 0 && !is_unavailable {
                 gaps.push(Gap::NotExercised(name.clone()));
             }
         }
-        if self.has_no_success() && self.has_random_faults() {
+        if is_unavailable {
             gaps.push(Gap::NoSuccess);
         }
         gaps.extend(self.unreached().cloned().map(Gap::NotEmitted));

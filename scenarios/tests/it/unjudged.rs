@@ -47,6 +47,24 @@ fn a_failure_without_a_worst_case_has_its_reason_and_a_change_that_suffices() {
     let mut scenario = restart_of_all("1s");
     scenario["network"] = json!({"delay": "400ms"});
     assert_advice_suffices(&scenario, "but the minimum election timeout is");
+    assert_result(&folder_with(&scenario), "orders.json --no-files", 3, "is undecided");
+}
+
+#[test]
+fn a_system_that_never_serves_is_undecided() {
+    let words = "sweep orders.json --seeds 20 --set network.delay=400ms --no-files";
+    assert_result(&folder_with(&orders()), words, 3, "no operation succeeded in any seed");
+}
+
+#[test]
+fn blocking_without_a_fault_is_no_known_limit() {
+    let folder = Folder::new("unjudged");
+    for protocol in ["two-phase-commit", "three-phase-commit"] {
+        assert_result(&folder, &format!("new {protocol}"), 0, "");
+        let sets = r#"--set config.doubt_max=1ms --set expect={"exemptions":true}"#;
+        let words = format!("sweep my-{protocol}.json --seeds 3 --no-files {sets}");
+        assert_result(&folder, &words, 1, "`doubt_max` sets this limit");
+    }
 }
 
 #[test]

@@ -23,6 +23,8 @@ pub const OPERATIONS_SUCCEED: InvariantInfo = InvariantInfo {
 
 /// The first operation of a client can still meet a connection that a fault has broken.
 const ATTEMPTS_MIN: usize = 2;
+/// So many updates fail in a row only for a lasting reason, even if each has a condition.
+const CONDITIONAL_ATTEMPTS_MIN: usize = 16;
 /// An operation can wait behind others, and for a redirect or a new connection.
 const ROUND_TRIPS_MAX: u64 = 4;
 
@@ -117,19 +119,28 @@ fn violation<N: Recovers>(
 }
 
 /// Returns why a recovery without failures has shown no success either. `shortfall` is the
-/// requirement that it lacks.
-fn lack_of_evidence<N: Recovers>(recovery: &Recovery<'_, N>, shortfall: &str) -> Option<String> {
+/// requirement that it lacks, which also excuses the error.
+fn lack_of_evidence<N: Recovers>(
+    recovery: &Recovery<'_, N>,
+    shortfall: &str,
+) -> Result<Option<String>, Violation> {
     let operations = &recovery.history.operations;
-    let last_end = operations.iter().filter_map(|it| Some(it.ended.as_ref()?.at)).max()?;
+    let end = |record: &OperationRecord| Some(record.ended.as_ref()?.at);
+    let Some(last_end) = operations.iter().filter_map(end).max() else { return Ok(None) };
     if last_end < recovery.window.since + reply_limit(recovery) {
-        return Some("no operation has ended in the last quarter of the recovery".to_owned());
+        return Ok(Some("no operation has ended in the last quarter of the recovery".to_owned()));
     }
     // Each update can have had a reason to fail, such as a rival that failed, too.
     let updates = operations.iter().filter(|it| !matches!(it.operation, Operation::Read { .. }));
-    let ends = updates.filter_map(|it| it.ended.as_ref());
-    let mut ends = ends.filter(|ended| ended.at > recovery.window.since).peekable();
-    ends.peek()?;
-    ends.all(|ended| !matches!(ended.ending, Ending::Ok(_))).then(|| shortfall.to_owned())
+    let updates: Vec<_> = updates.filter(|it| end(it) > Some(recovery.window.since)).collect();
+    let mut ends = updates.iter().flat_map(|it| &it.ended);
+    if updates.is_empty() || ends.any(|ended| matches!(ended.ending, Ending::Ok(_))) {
+        return Ok(None);
+    }
+    if updates.len() < CONDITIONAL_ATTEMPTS_MIN {
+        return Ok(Some(shortfall.to_owned()));
+    }
+    Err(violation(recovery, Class { is_update: true, key: None }, &updates))
 }
 
 impl<N: Recovers> Invariant<N> for OperationsSucceed<N> {
@@ -176,13 +187,16 @@ impl<N: Recovers> Invariant<N> for OperationsSucceed<N> {
             }
         }
         let Some((class, failed)) = early_failure else {
-            self.suspension = shortfall.and_then(|reason| lack_of_evidence(recovery, reason));
+            if let Some(shortfall) = shortfall {
+                self.suspension = lack_of_evidence(recovery, shortfall)?;
+            }
             return Ok(());
         };
-        recovery.excuse(match too_slow("a recovery", settling_time, reply_limit(recovery)) {
-            Some(why) => Excuse::Time(why),
-            None => Excuse::NoBound("none of them began late enough".to_owned()),
-        });
+        if let Some(why) = too_slow("a recovery", settling_time, reply_limit(recovery)) {
+            recovery.excuse(Excuse::Time(why));
+        } else if shortfall.is_none() {
+            recovery.excuse(Excuse::NoBound("none of them began late enough".to_owned()));
+        }
         Err(violation(recovery, class, &failed))
     }
 

@@ -32,10 +32,14 @@ impl FactInvariant<CommitNode> for NonBlocking {
         }
         if let Fact::DoubtExceeded { txn, waited, was_down: false } = fact {
             let name = look.node_list().name(look.node);
-            let why = format!("{name} has been in doubt about {txn} for {waited}");
+            let exemption = known_limit(*txn, look);
+            let mut why = format!("{name} has been in doubt about {txn} for {waited}");
+            if exemption.is_none() {
+                why += "; `doubt_max` sets this limit";
+            }
             let since = *self.since.at(look.node, *txn);
             let violation = Violation::new(why, since.into_iter().chain([event]));
-            return Err(Violation { exemption: known_limit(*txn, look), ..violation });
+            return Err(Violation { exemption, ..violation });
         }
         Ok(ends_doubt(fact))
     }
@@ -47,20 +51,23 @@ fn known_limit(txn: Txn, look: &Look<'_, CommitNode>) -> Option<&'static str> {
     let config = look.config();
     let node_list = look.node_list();
     let since = Instant::from_nanos(look.at.nanos().saturating_sub(config.doubt_max().as_nanos()));
-    let was_disturbed =
-        |id| node_list.had_network_fault(id, since) || look.machine(id).had_fault(since);
+    let were_disturbed = |ids: Vec<NodeId>| {
+        node_list.had_network_fault(&ids, since)
+            || ids.iter().any(|id| look.machine(*id).had_fault(since))
+    };
     let was_down = |id: NodeId| look.memory(id).is_none() || node_list.has_restarted(id, since);
     // The report can have waited for the disk until after the decision.
     let doubt = participant(look.memory(look.node)).and_then(|own| own.log.doubts.get(txn));
     let plan = &doubt.or_else(|| look.durable(look.node).doubts.get(txn))?.prepared.plan;
     match config.phases {
         Phases::Two => {
-            let mut deciders = plan.last_agent.into_iter().chain([plan.coordinator]);
-            let is_cut_off = deciders.any(|id| was_down(id) || was_disturbed(id));
-            (is_cut_off || was_disturbed(look.node)).then_some(NO_COORDINATOR)
+            let deciders = || plan.last_agent.into_iter().chain([plan.coordinator]);
+            let is_disturbed = were_disturbed(deciders().chain([look.node]).collect());
+            (is_disturbed || deciders().any(was_down)).then_some(NO_COORDINATOR)
         }
         Phases::Three => {
-            let is_disturbed = plan.participants().chain([plan.coordinator]).any(was_disturbed);
+            let is_disturbed =
+                were_disturbed(plan.participants().chain([plan.coordinator]).collect());
             let is_slow = node_list.round_trip > config.collect_timeout;
             let lacks_quorum =
                 config.variant == Variant::Quorum && plan.participants().any(was_down);

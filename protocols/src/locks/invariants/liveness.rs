@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use sim_engine::{
     Duration, EventId, Instant, Invariant, InvariantInfo, Moment, NodeId, Phase, Reads, Violation,
+    Window,
 };
 
 use super::orphans::Orphans;
@@ -86,6 +87,15 @@ impl LockLiveness {
         *longest = Some(wait).max(*longest);
     }
 
+    /// A wait that shows that the system has not recovered yet, although it may still do so.
+    fn lasting_wait(&self, recovery: &Recovery<'_>) -> Option<Wait> {
+        let Stall { since, limit } = self.stall?;
+        let (&client, &request) = self.waiting.iter().next()?;
+        let length = recovery.at.since(since);
+        let is_lasting = since <= recovery.window.since || length > self.tolerated;
+        is_lasting.then_some(Wait { overdue: Duration::ZERO, length, client, request, limit })
+    }
+
     fn begin(&mut self, recovery: &Recovery<'_>) {
         let wait = if self.is_used { expiry_time(recovery.config()) } else { Duration::ZERO };
         // A key from the time of a clock that was ahead expires later.
@@ -162,16 +172,19 @@ impl Invariant<LockNode> for LockLiveness {
         let window = recovery.window;
         let need = (self.due + self.tolerated).since(window.since);
         let is_leaderless = self.is_changing && recovery.phase == Phase::Ends;
-        let late = too_slow("an acquisition", need, window.length())
-            .or(is_leaderless.then(|| NO_LEADER.to_owned()));
-        if !self.watch.is_due_unless(recovery, |it| suspension(it).or(late)) {
+        let late = |window: &Window| too_slow("an acquisition", need, window.length());
+        let unmet = |it: &Recovery<'_>| {
+            suspension(it).or(late(it.window)).or(is_leaderless.then(|| NO_LEADER.to_owned()))
+        };
+        if !self.watch.judges(recovery, &unmet) {
             return Ok(());
         }
         let memories = recovery.node_list().ids().map(|id| recovery.memory(id));
         self.measure(recovery.at, recovery.config(), memories);
         let mut waits = self.longest.iter().chain(&self.longest_exempt).peekable();
         self.exercised += u64::from(waits.peek().is_some());
-        let Some(wait) = waits.find(|wait| wait.overdue > self.tolerated) else {
+        let overdue = waits.find(|wait| wait.overdue > self.tolerated).copied();
+        let Some(wait) = overdue.or_else(|| late(window).and(self.lasting_wait(recovery))) else {
             return self.turns.check(recovery, self.due);
         };
         let client = recovery.node_list().name(wait.client);

@@ -31,6 +31,8 @@ pub struct Expectation {
     /// The steps of the file in the order of the engine; random faults follow them.
     lines: Vec<Line>,
     protocol: &'static str,
+    /// Drawn settings are meant to be too hard for a recovery at times.
+    has_random_settings: bool,
 }
 
 /// The position of an engine step in the file.
@@ -82,7 +84,7 @@ impl Expectation {
                 return Err(Complaint::new(&path.key("violates").index(index), what));
             }
         }
-        Ok(Self { expect: expect.clone(), lines, protocol: entry.name })
+        Ok(Self { expect: expect.clone(), lines, protocol: entry.name, has_random_settings: false })
     }
 
     /// The expectation for random settings: no violation but those that they or the scenario allow.
@@ -102,6 +104,7 @@ impl Expectation {
             ..ExpectFile::default()
         };
         self.lines.iter_mut().for_each(|line| line.may_miss = true);
+        self.has_random_settings = true;
         self
     }
 
@@ -247,6 +250,7 @@ fn judge_invariant(
         Holds::Named(list) => names(list),
     };
     let name = invariant.name;
+    let must_recover = !expectation.has_random_settings && !names(&expect.may_violate);
     match &invariant.violation {
         Some(violation) if expectation.allows(name, violation) => None,
         Some(violation) => Some(violation_sentence(name, violation)),
@@ -259,6 +263,10 @@ fn judge_invariant(
                 }
                 None => format!("`{name}` is undecided: the time limit was reached"),
             })
+        }
+        None if must_recover && invariant.is_undecided => {
+            let why = invariant.suspended.as_deref().unwrap_or_default();
+            Some(format!("`{name}` is undecided: {why}"))
         }
         None if is_named && invariant.status() == Status::NotExercised => {
             Some(format!("`{name}` was not exercised"))

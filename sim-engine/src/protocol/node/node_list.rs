@@ -74,8 +74,8 @@ pub struct NodeList<R> {
     /// The longest round trip without faults, for the defaults of timeouts.
     #[doc(hidden)]
     pub round_trip: Duration,
-    /// By node, when the network has last dropped a message from it or to it.
-    last_losses: Vec<Option<Instant>>,
+    /// By sender and receiver, when the network has last dropped a message.
+    pub(crate) last_losses: BTreeMap<(NodeId, NodeId), Instant>,
     /// When nodes have last restarted.
     pub(crate) restarts: BTreeMap<NodeId, Instant>,
     /// The end of the last fault that slows messages; `NEVER` while one lasts.
@@ -178,7 +178,7 @@ impl<R> NodeList<R> {
             checks_every_step: false,
             panic_message: None,
             round_trip: Duration::ZERO,
-            last_losses: Vec::new(),
+            last_losses: BTreeMap::new(),
             restarts: BTreeMap::new(),
             slow_until: None,
             addresses: BTreeMap::new(),
@@ -230,21 +230,13 @@ impl<R> NodeList<R> {
         self.restarts.get(&id).is_some_and(|at| *at >= since)
     }
 
-    pub(crate) fn note_lost_message(&mut self, ends: [NodeId; 2], at: Instant) {
-        self.last_losses.resize(self.node_specs.len(), None);
-        for id in ends {
-            if let Some(last) = self.last_losses.get_mut(id.index()) {
-                *last = Some(at);
-            }
-        }
-    }
-
-    /// Returns `true` if the network has dropped a message of a node since this time, or if a fault
-    /// has slowed any messages.
+    /// Returns `true` if the network has dropped a message between two of these nodes since this
+    /// time, or if a fault has slowed any messages.
     #[doc(hidden)]
-    pub fn had_network_fault(&self, id: NodeId, since: Instant) -> bool {
-        let last_loss = self.last_losses.get(id.index()).copied().flatten();
-        last_loss.max(self.slow_until) >= Some(since)
+    pub fn had_network_fault(&self, among: &[NodeId], since: Instant) -> bool {
+        let pairs = among.iter().flat_map(|from| among.iter().map(|to| (*from, *to)));
+        let last_loss = pairs.filter_map(|pair| self.last_losses.get(&pair)).max();
+        last_loss.copied().max(self.slow_until) >= Some(since)
     }
 
     /// Returns `true` if a node has lost synced writes, by a wipe or because its disk ignored a
