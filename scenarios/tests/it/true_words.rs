@@ -233,3 +233,39 @@ fn tables_count_as_the_protocol_does() {
     assert!(kafka.contains(">offset<") && kafka.contains(">0<") && !kafka.contains(">index<"));
     assert!(figure("kafka-isolated-leader").contains("lost x=2 and "));
 }
+
+#[test]
+fn a_violation_is_worded_for_its_case() {
+    let folder = Folder::new("true-words-cases");
+    let cases = [
+        ("zab-discarded-write@still-visible", "n3 reaches log index 1 again"),
+        ("zab-fresh-epoch@reused", "n3 has current epoch 1 on disk, but accepted epoch 0"),
+        ("txn2-lost-commit@timeout", "s2 voted yes on T1 and decided to abort it on its own"),
+        ("rcl-old-master-returns@same-epoch", "in epoch 1 with 0 of 3 votes from that epoch"),
+        ("sen-minority-candidate@elected", "sentinel1 leads with 1 vote;"),
+        ("sen-one-bad-link@no-quorum", "but no other Sentinel agrees"),
+    ];
+    for (name, words) in cases {
+        assert_result(&folder, name, 0, words);
+    }
+}
+
+#[test]
+fn the_first_read_of_an_account_must_fit_its_initial_balance() {
+    let folder = Folder::new("true-words-balance");
+    assert_result(&folder, "txn2-no-record@commits", 0, "explains `read bob -> 500` of c2");
+}
+
+#[test]
+fn a_write_that_the_last_server_has_skipped_is_lost() {
+    let folder = Folder::new("true-words-skipped");
+    let loss = "2 of 3 acknowledged writes are lost; redis2, the last server with them, failed";
+    assert_result(&folder, "rrep-diverged-history@continued", 0, loss);
+    assert!(figure("rrep-diverged-history@continued").contains("c3: write x=1, ! ok, but lost"));
+}
+
+#[test]
+fn a_lost_write_is_marked_after_another_violation() {
+    assert!(figure("sen-lagging-replica@promoted").contains("c1: write x=1, ! ok, but lost"));
+    assert!(figure("rcl-isolated-master@serves").contains("c1: write b=1, ! ok, but lost"));
+}

@@ -36,6 +36,7 @@ pub struct LinearizableHistory {
     /// The servers that store a key at the start, unless all do.
     replicas: BTreeMap<Key, Vec<NodeId>>,
     allows_initial_debts: bool,
+    initial_balances: Option<BTreeMap<Key, i64>>,
     answered: u64,
     is_undecided: bool,
     /// The completion of the operation that no order explains.
@@ -52,6 +53,7 @@ impl LinearizableHistory {
             initial: Vec::new(),
             replicas: BTreeMap::new(),
             allows_initial_debts: false,
+            initial_balances: None,
             answered: 0,
             is_undecided: false,
             unexplained: None,
@@ -67,6 +69,12 @@ impl LinearizableHistory {
     /// Lets the accounts of [`Model::Bank`] begin below 0.
     pub const fn allow_initial_debts(&mut self) {
         self.allows_initial_debts = true;
+    }
+
+    /// Sets the balances with which the accounts of [`Model::Bank`] begin; other accounts are
+    /// empty. With `None`, the default, a balance is unknown until a client writes or reads it.
+    pub fn set_initial_balances(&mut self, balances: Option<BTreeMap<Key, i64>>) {
+        self.initial_balances = balances;
     }
 
     /// Checks the history of a run. `guess` is that history with outcomes in place of unknown ones:
@@ -129,6 +137,11 @@ impl LinearizableHistory {
     fn add_initial(&self, history: &mut ClientHistory) {
         if self.allows_initial_debts {
             history.allow_initial_debts();
+        }
+        if let Some(balances) = &self.initial_balances {
+            let name = |key: &Key| Value::Text(key.as_str().to_owned());
+            let accounts = balances.iter().map(|(key, balance)| (name(key), Value::Int(*balance)));
+            history.set_initial(Value::Map(accounts.collect()));
         }
         for (node, write, answer) in &self.initial {
             let (key, call) = call(history, write);

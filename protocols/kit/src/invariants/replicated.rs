@@ -337,8 +337,12 @@ impl<N: Replicated> FactInvariant<N> for StateMachineSafety {
         if first != state {
             let one = look.node_list().name(node);
             let two = look.node_list().name(look.node);
-            let why =
-                format!("{one} and {two} have different states after applying log index {index}");
+            // A server returns to an index after a restart or a truncation.
+            let why = if node == look.node {
+                format!("{one} reaches log index {index} again, but with a different state")
+            } else {
+                format!("{one} and {two} have different states after applying log index {index}")
+            };
             self.evidence = different_states([(node, earlier), (look.node, event)], index, look);
             return Err(Violation::new(why, [earlier, event]));
         }

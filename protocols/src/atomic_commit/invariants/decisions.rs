@@ -215,8 +215,7 @@ impl Invariant<CommitNode> for NoUnilateralDecision {
                 if !deciders.has_another_than(look.node) && !others.any(is_written) {
                     let name = look.node_list().name(look.node);
                     let why = format!(
-                        "{name} voted yes on {txn} and decided to {decision} it before any \
-                         other node"
+                        "{name} voted yes on {txn} and decided to {decision} it on its own"
                     );
                     return Err(Violation::new(why, [vote, event]));
                 }

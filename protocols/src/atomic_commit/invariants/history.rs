@@ -14,6 +14,7 @@ use super::suspicions::{Suspicions, UNBOUND_VOTE};
 use super::{final_log, participant};
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::Config;
+use crate::atomic_commit::directory::{Directory, participants};
 use crate::atomic_commit::state::{Decision, Txn};
 use crate::kit::{LINEARIZABILITY, LinearizableHistory};
 
@@ -65,9 +66,35 @@ fn keys(operation: Operation) -> impl Iterator<Item = Key> {
     keys.into_iter().flatten()
 }
 
+/// The balances in the roles and on the disks, which override them. `None` if the owners of a key
+/// disagree about it.
+fn initial_balances(look: &Look<'_, CommitNode>) -> Option<BTreeMap<Key, i64>> {
+    let mut copies = BTreeMap::new();
+    for (id, accounts) in participants(look.node_list()) {
+        for (key, balance) in accounts.iter().chain(&look.durable(id).store) {
+            copies.insert((*key, id), *balance);
+        }
+    }
+    let directory = Directory::of(look.node_list());
+    let mut balances = BTreeMap::new();
+    for &(key, _) in copies.keys() {
+        for owner in directory.owners(key) {
+            let balance = copies.get(&(key, *owner)).copied().unwrap_or(0);
+            if *balances.entry(key).or_insert(balance) != balance {
+                return None;
+            }
+        }
+    }
+    Some(balances)
+}
+
 impl LinearizableTransactions {
     /// The role and the initial disk of a participant can give an account a negative balance.
     fn note_first_start(&mut self, look: &Look<'_, CommitNode>) {
+        // No disk has changed before the first node starts.
+        if self.started.is_empty() {
+            self.check.set_initial_balances(initial_balances(look));
+        }
         self.started.push(look.node);
         let Some(participant) = participant(look.memory(look.node)) else { return };
         let stored = look.durable(look.node).store.values();
@@ -186,7 +213,10 @@ impl Invariant<CommitNode> for LinearizableTransactions {
         self.suspicions.note_end(end);
         let mut rest = guess.unwrap_or_else(|| end.history.clone());
         let Some(limit) = self.remove_splits(&mut rest, end) else { return result };
-        let is_explained = self.check.is_legal(&rest);
+        // A split transfer can create money, which the remaining transfers then spend.
+        let mut lenient = self.check.clone();
+        lenient.set_initial_balances(None);
+        let is_explained = lenient.is_legal(&rest);
         self.is_suspended = is_explained && result.is_ok();
         result.map_err(|violation| violation.exempt_if(is_explained, limit))
     }

@@ -18,6 +18,9 @@ pub(super) struct Holder {
     pub(super) received: Option<NodeId>,
     /// The step in which its data changed without a command, until it loads a snapshot.
     pub(super) altered: Option<EventId>,
+    /// The position at which it continued a history that it had diverged from, until it loads a
+    /// snapshot. Its offset counts the writes of that history up to there, but it lacks them.
+    skipped_to: Option<Position>,
     /// The versions of a master after its steps: a reply can wait for the disk.
     steps: Vec<(EventId, Version)>,
 }
@@ -111,11 +114,27 @@ impl Holder {
             self.steps.extend(self.version.map(|version| (look.event, version)));
         }
         let before = before?;
+        let is_continued = server.master().is_some_and(MasterLink::is_up);
+        if now.is_loading || before.is_loading {
+            self.skipped_to = None;
+        } else if is_continued && before.position.id != now.position.id {
+            let lineage = histories.lineage(self.version);
+            if earlier.is_some_and(|version| !lineage.contains(version)) {
+                let offset = before.position.offset;
+                self.skipped_to = Some(Position { id: now.position.id, offset });
+            }
+        }
         match self.received.take_if(|_| now.is_loading && !before.is_loading) {
             Some(master) => Some(Cause::Snapshot(master)),
             None if is_reset => Some(Cause::Reset),
             None => (before.position.id != now.position.id).then_some(Cause::Other),
         }
+    }
+
+    /// Returns `true` if the server has skipped the write that resulted in this version.
+    pub(super) fn has_skipped(&self, version: Version) -> bool {
+        let Position { id, offset } = version.position;
+        self.skipped_to.is_some_and(|last| id == last.id && offset <= last.offset)
     }
 
     /// Data changes only with the stream or a snapshot, and a start restores the snapshot.

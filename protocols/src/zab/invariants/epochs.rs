@@ -40,10 +40,16 @@ impl FactInvariant<ZabNode> for EpochOrder {
         let logged = disk.log.last_term();
         let seen = self.seen.insert(look.node, (accepted, current, event));
         let name = look.node_list().name(look.node);
+        if accepted < current {
+            let why = format!(
+                "{name} has current epoch {current} on disk, but accepted epoch {accepted}"
+            );
+            return Err(Violation::new(why, [event]));
+        }
         // A learner stores the history before the current epoch, and can crash in between.
         let serves =
             look.memory(look.node).and_then(ZabNode::server).is_some_and(Server::is_serving);
-        if accepted < current.max(logged) || serves && current < logged {
+        if accepted < logged || serves && current < logged {
             let why = format!(
                 "{name} has accepted epoch {accepted}, current epoch {current} and a transaction \
                  of epoch {logged} on disk"

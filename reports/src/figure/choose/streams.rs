@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Ending, Meaning, NodeId, Operation};
+use sim_engine::{Ending, EventKind, Meaning, NodeId, Operation, TraceEvent};
 
 use super::pick::is_open;
 use crate::report::violations;
@@ -79,31 +79,42 @@ pub(crate) fn server_of(scene: &Scene<'_>, op: &Op<'_>) -> Option<NodeId> {
     scene.received(op.end?.1).map(|reply| reply.from)
 }
 
-/// The indices of the acknowledged writes that are lost: those that a violation names, or those
-/// that one server acknowledged from its witness on, if they are exactly as many as it has counted.
+/// The indices of the acknowledged writes that are lost: those that a violation names or witnesses.
 pub(crate) fn lost_writes(scene: &Scene<'_>) -> BTreeSet<usize> {
     let meanings = violations(scene.trace).flat_map(|(event, _)| scene.trace.meanings(event));
     let named = meanings.filter_map(|meaning| {
         let Meaning::RevokesReply(reply) = meaning else { return None };
         scene.ops.iter().position(|op| op.end.is_some_and(|(_, end, _)| end == *reply))
     });
-    let mut lost: BTreeSet<usize> = named.collect();
+    let lost: BTreeSet<usize> = named.collect();
     if !lost.is_empty() {
         return lost;
     }
-    for request in scene.chain.witness.iter().filter_map(|id| scene.received(*id)) {
+    // The loss need not be the violation that the figure explains.
+    violations(scene.trace).flat_map(|(event, _)| witnessed_writes(scene, event)).collect()
+}
+
+/// The writes of the witnesses of a violation, alone or with the later ones of the same server:
+/// whichever are exactly as many as the violation counts as lost.
+fn witnessed_writes(scene: &Scene<'_>, violation: &TraceEvent) -> BTreeSet<usize> {
+    let EventKind::Violated { witness, .. } = &violation.what else { return BTreeSet::new() };
+    let mut witnessed = BTreeSet::<usize>::new();
+    let mut with_later = BTreeSet::new();
+    for request in witness.iter().filter_map(|id| scene.received(*id)) {
         let ops = scene.ops.iter().enumerate().filter(|(_, op)| {
             op.client == request.from
                 && matches!(op.end, Some((at, _, Ending::Ok(_))) if at > request.sent_at)
                 && !matches!(op.operation, Operation::Read { .. })
         });
         let ops = ops.skip_while(|(_, op)| !is_open(op, request.from, request.sent_at));
-        lost.extend(
-            ops.take_while(|(_, op)| server_of(scene, op) == Some(request.to)).map(|(i, _)| i),
-        );
+        let ops = ops.take_while(|(_, op)| server_of(scene, op) == Some(request.to));
+        let indices: Vec<usize> = ops.map(|(i, _)| i).collect();
+        witnessed.extend(indices.first());
+        with_later.extend(indices);
     }
-    let count = Meaning::LostWrites(u64::try_from(lost.len()).unwrap_or(u64::MAX));
-    let mut violations = violations(scene.trace);
-    let is_counted = violations.any(|(event, _)| scene.trace.meanings(event).contains(&count));
-    if is_counted { lost } else { BTreeSet::new() }
+    let is_counted = |lost: &BTreeSet<usize>| {
+        let count = Meaning::LostWrites(u64::try_from(lost.len()).unwrap_or(u64::MAX));
+        scene.trace.meanings(violation).contains(&count)
+    };
+    [witnessed, with_later].into_iter().find(is_counted).unwrap_or_default()
 }

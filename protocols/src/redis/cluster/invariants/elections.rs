@@ -165,7 +165,11 @@ impl Invariant<RedisNode> for WinnerHasMajority {
             let is_reused = |win: &Win| win.epoch == claimed && win.is_recent(look);
             let is_known = self.wins.get(&look.node).is_some_and(is_reused);
             let Tally { epoch, masters, voters } = tally;
-            let what = format!("wins epoch {epoch} with {} of {masters} votes", voters.len());
+            let votes = voters.len();
+            // The epoch on its disk need not be that of its election.
+            let what = format!(
+                "takes over in epoch {epoch} with {votes} of {masters} votes from that epoch"
+            );
             findings.extend([violation(look, event, &what).exempt_if(is_known, VOTES_KEPT)]);
         }
         findings.result()

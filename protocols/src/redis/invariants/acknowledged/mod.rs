@@ -169,7 +169,7 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
         let mut lost: Vec<&Write> = self.writes.iter().filter(is_needed).collect();
         for holder in &self.holders {
             let lineage = self.histories.lineage(holder.version);
-            lost.retain(|write| !write.is_held(&lineage));
+            lost.retain(|write| !write.is_held(&lineage) || holder.has_skipped(write.version));
         }
         self.lost = u64::try_from(lost.len()).unwrap_or(u64::MAX);
         if lost.is_empty() {

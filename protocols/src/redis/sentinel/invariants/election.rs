@@ -183,9 +183,13 @@ impl FactInvariant<RedisNode> for LeaderHasMajority {
                     return Ok(true);
                 }
                 let name = look.node_list().name(look.node);
-                let why = format!(
-                    "{name} leads with {votes} votes; {needed} of {known} Sentinels must vote"
-                );
+                let why = if votes == 1 {
+                    format!("{name} leads with 1 vote; {needed} of {known} Sentinels must vote")
+                } else {
+                    format!(
+                        "{name} leads with {votes} votes; {needed} of {known} Sentinels must vote"
+                    )
+                };
                 Err(Violation::new(why, [event]))
             }
             _ => Ok(false),

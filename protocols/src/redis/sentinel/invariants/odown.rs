@@ -105,8 +105,17 @@ impl OdownAnswers {
         if u32::try_from(agree).is_ok_and(|agree| agree >= quorum) {
             return Ok(());
         }
-        let why = format!("ODOWN at {name}, but {agree} Sentinels agree; the quorum is {quorum}");
+        let why = describe_missing_quorum(name, agree, quorum);
         Err(Violation::new(why, [event]))
+    }
+}
+
+/// Words an ODOWN without a quorum. `agree` includes the Sentinel itself.
+pub(super) fn describe_missing_quorum(name: &str, agree: usize, quorum: u32) -> String {
+    if agree == 1 {
+        format!("ODOWN at {name}, but no other Sentinel agrees; the quorum is {quorum}")
+    } else {
+        format!("ODOWN at {name}, but {agree} Sentinels agree; the quorum is {quorum}")
     }
 }
 

@@ -5,7 +5,7 @@
 use sim_engine::{Duration, EventId, InvariantInfo, Look, NodeId, Reads, Violation};
 
 use super::emitter;
-use super::odown::{ODOWN_NEEDS_QUORUM, VALIDITY};
+use super::odown::{ODOWN_NEEDS_QUORUM, VALIDITY, describe_missing_quorum};
 use super::opinions::TILT_TRIGGER;
 use super::selection::REPLICA_SELECTION;
 use crate::kit::{Checked, FactInvariant};
@@ -55,7 +55,7 @@ impl FactInvariant<RedisNode> for OdownNeedsQuorum {
             return Ok(true);
         }
         let name = look.node_list().name(look.node);
-        let why = format!("ODOWN at {name}, but {agree} Sentinels agree; the quorum is {quorum}");
+        let why = describe_missing_quorum(name, agree, *quorum);
         Err(Violation::new(why, [event]))
     }
 }
