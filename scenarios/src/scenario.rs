@@ -124,6 +124,16 @@ pub struct Randomized {
     pub changes: Vec<(String, Value)>,
 }
 
+impl Randomized {
+    pub(crate) fn of(drawn: partitura::run::Randomized) -> Self {
+        Self {
+            scenario: Scenario(drawn.scenario),
+            prepared: drawn.prepared,
+            changes: drawn.changes,
+        }
+    }
+}
+
 /// Types and checks one system of a scenario. `mutant` replaces that of the file; the expectations
 /// stay those of the protocol without a mutant.
 pub fn prepare(
@@ -141,12 +151,7 @@ pub fn randomized(
     mutant: Option<&str>,
     seed: u64,
 ) -> Result<Randomized, Problem> {
-    let drawn = partitura::run::randomized(scenario, system, mutant, seed)?;
-    Ok(Randomized {
-        scenario: Scenario(drawn.scenario),
-        prepared: drawn.prepared,
-        changes: drawn.changes,
-    })
+    partitura::run::randomized(scenario, system, mutant, seed).map(Randomized::of)
 }
 
 /// The run of `seed` as a scenario of its own, with the same events and the same digest. It expects

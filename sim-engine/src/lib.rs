@@ -86,6 +86,6 @@ pub use time::{Duration, Instant};
 pub use trace::{
     CauseEdge, CauseGraph, Chain, CrashCause, Digest, DigestHasher, DropCause, EventKind,
     FaultCount, FaultView, How, InvariantResult, Link as ChainLink, Measurements, MessageCounts,
-    NodePart, Outcome, Recording, SelectorMatch, Status, Stopped, Trace, TraceEvent,
+    NodePart, Outcome, Recording, SelectorMatch, Status, Stopped, Trace, TraceEvent, Turmoil,
     ViolationRecord,
 };

@@ -307,6 +307,10 @@ impl Protocol for TwoPhaseCommit {
         roles::check(node_list, durables)
     }
 
+    fn failure_timeout(config: &Config) -> Option<Duration> {
+        Some(config.vote_timeout.max(config.doubt_timeout()))
+    }
+
     fn recovery_time(
         config: &Config,
         node_list: &NodeList<CommitRole>,
@@ -367,6 +371,10 @@ impl Protocol for ThreePhaseCommit {
         let participants = directory::participants(node_list).count();
         let check = config.check_quorums(participants);
         check.map_err(|what| SetupError::new(SetupPart::Config, what))
+    }
+
+    fn failure_timeout(config: &Config) -> Option<Duration> {
+        Some(config.vote_timeout.max(config.doubt_timeout()))
     }
 
     fn recovery_time(

@@ -79,6 +79,10 @@ impl Protocol for Chord {
         Ok(())
     }
 
+    fn failure_timeout(config: &ChordConfig) -> Option<Duration> {
+        Some(config.timeout)
+    }
+
     fn recovery_time(
         config: &ChordConfig,
         nodes: &NodeList<Role>,

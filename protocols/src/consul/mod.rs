@@ -96,6 +96,10 @@ impl Protocol for Consul {
         Raft::check_nodes(&converted(node_list, server::in_raft), disks)
     }
 
+    fn failure_timeout(config: &ConsulConfig) -> Option<Duration> {
+        Some(config.raft().election_timeout.max)
+    }
+
     fn recovery_time(
         config: &ConsulConfig,
         node_list: &NodeList<RegistryRole>,

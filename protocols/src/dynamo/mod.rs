@@ -117,6 +117,10 @@ impl Protocol for Dynamo {
         config.check_servers(node_list)
     }
 
+    fn failure_timeout(config: &DynamoConfig) -> Option<Duration> {
+        Some(config.stand_in_after)
+    }
+
     fn recovery_time(
         config: &DynamoConfig,
         _: &NodeList<Role>,

@@ -143,6 +143,11 @@ impl Protocol for Elasticsearch {
         check_clients(nodes, ElasticsearchRole::client)
     }
 
+    fn failure_timeout(config: &ElasticsearchConfig) -> Option<Duration> {
+        let checks = config.check_times(false);
+        Some((checks.interval + checks.timeout).times(checks.retries.into()))
+    }
+
     fn recovery_time(
         config: &ElasticsearchConfig,
         nodes: &NodeList<ElasticsearchRole>,

@@ -96,6 +96,10 @@ impl Protocol for Eureka {
         registry::refuse_consistency(node_list)
     }
 
+    fn failure_timeout(config: &EurekaConfig) -> Option<Duration> {
+        Some(config.lease_duration.times(2))
+    }
+
     fn recovery_time(
         config: &EurekaConfig,
         node_list: &NodeList<RegistryRole>,

@@ -63,6 +63,10 @@ impl Protocol for Gossip {
         config.check()
     }
 
+    fn failure_timeout(config: &GossipConfig) -> Option<Duration> {
+        config.swim.then(|| config.round.times(u64::from(config.suspicion_rounds) + 1))
+    }
+
     fn recovery_time(
         config: &GossipConfig,
         nodes: &NodeList<Role>,

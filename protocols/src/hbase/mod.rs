@@ -108,6 +108,10 @@ impl Protocol for Hbase {
         roles::check(node_list)
     }
 
+    fn failure_timeout(config: &HbaseConfig) -> Option<Duration> {
+        Some(config.sessions().granted())
+    }
+
     fn recovery_time(
         config: &HbaseConfig,
         node_list: &NodeList<HbaseRole>,

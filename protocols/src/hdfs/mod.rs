@@ -113,6 +113,10 @@ impl Protocol for Hdfs {
         check_clients(node_list, HdfsRole::client)
     }
 
+    fn failure_timeout(config: &HdfsConfig) -> Option<Duration> {
+        Some(config.sessions().granted())
+    }
+
     fn recovery_time(
         config: &HdfsConfig,
         node_list: &NodeList<HdfsRole>,

@@ -134,6 +134,10 @@ impl Protocol for Kafka {
         check_clients(node_list, KafkaRole::client)
     }
 
+    fn failure_timeout(config: &KafkaConfig) -> Option<Duration> {
+        Some(config.session_timeout())
+    }
+
     fn recovery_time(
         config: &KafkaConfig,
         node_list: &NodeList<KafkaRole>,

@@ -97,6 +97,10 @@ impl Protocol for Lease {
         check_clients(node_list, LeaseRole::client)
     }
 
+    fn failure_timeout(config: &LeaseConfig) -> Option<Duration> {
+        Some(config.lease_term)
+    }
+
     fn recovery_time(
         config: &LeaseConfig,
         _: &NodeList<LeaseRole>,

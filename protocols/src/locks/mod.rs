@@ -193,6 +193,11 @@ impl Protocol for Locks {
         nodes::check(config.design, node_list)
     }
 
+    fn failure_timeout(config: &LockConfig) -> Option<Duration> {
+        let session = (config.design == Design::Zookeeper).then(|| config.session_timeout());
+        session.or_else(|| config.expires().then(|| config.longest_ttl()))
+    }
+
     fn recovery_time(
         config: &LockConfig,
         node_list: &NodeList<LockRole>,

@@ -142,6 +142,10 @@ impl Protocol for MultiRaft {
         nodes::check(config, node_list, durables)
     }
 
+    fn failure_timeout(config: &MultiRaftConfig) -> Option<Duration> {
+        Some(config.raft.election_timeout.max)
+    }
+
     fn recovery_time(
         config: &MultiRaftConfig,
         node_list: &NodeList<MultiRaftRole>,

@@ -91,6 +91,10 @@ impl Protocol for Mvcc {
         })
     }
 
+    fn failure_timeout(config: &MvccConfig) -> Option<Duration> {
+        Some(config.client_give_up)
+    }
+
     fn recovery_time(
         config: &MvccConfig,
         node_list: &NodeList<Role>,

@@ -84,6 +84,10 @@ impl Protocol for Paxos {
         roles::check(node_list, false)
     }
 
+    fn failure_timeout(config: &PaxosConfig) -> Option<Duration> {
+        Some(config.timeout)
+    }
+
     fn recovery_time(
         config: &PaxosConfig,
         node_list: &NodeList<PaxosRole>,
@@ -147,6 +151,10 @@ impl Protocol for MultiPaxos {
 
     fn check_nodes(node_list: &NodeList<PaxosRole>, _: &[Disk]) -> Result<(), SetupError> {
         roles::check(node_list, true)
+    }
+
+    fn failure_timeout(config: &PaxosConfig) -> Option<Duration> {
+        Some(config.timeout)
     }
 
     fn recovery_time(

@@ -108,6 +108,10 @@ impl Protocol for PrimaryBackup {
         check_clients(node_list, BackupRole::client)
     }
 
+    fn failure_timeout(config: &BackupConfig) -> Option<Duration> {
+        Some(config.lease_term)
+    }
+
     fn recovery_time(
         config: &BackupConfig,
         _: &NodeList<BackupRole>,

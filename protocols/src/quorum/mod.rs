@@ -107,6 +107,10 @@ impl Protocol for Quorum {
         roles::check_disks(node_list, disks)
     }
 
+    fn failure_timeout(config: &QuorumConfig) -> Option<Duration> {
+        Some(config.client_retry)
+    }
+
     fn recovery_time(
         config: &QuorumConfig,
         _: &NodeList<QuorumRole>,

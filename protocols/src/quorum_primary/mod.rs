@@ -114,6 +114,10 @@ impl Protocol for QuorumPrimary {
         config.check()
     }
 
+    fn failure_timeout(config: &PrimaryConfig) -> Option<Duration> {
+        Some(config.takeover_timeout.times(2))
+    }
+
     fn recovery_time(
         config: &PrimaryConfig,
         nodes: &NodeList<Role>,

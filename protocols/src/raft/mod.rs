@@ -212,6 +212,10 @@ impl Protocol for Raft {
         nodes::check(node_list, durables)
     }
 
+    fn failure_timeout(config: &RaftConfig) -> Option<Duration> {
+        Some(config.election_timeout.max)
+    }
+
     fn recovery_time(
         config: &RaftConfig,
         node_list: &NodeList<RaftRole>,

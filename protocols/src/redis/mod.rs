@@ -299,6 +299,10 @@ impl Protocol for RedisReplication {
         nodes::check_settings(config, node_list)
     }
 
+    fn failure_timeout(config: &RedisConfig) -> Option<Duration> {
+        Some(config.repl_timeout)
+    }
+
     fn recovery_time(
         config: &RedisConfig,
         node_list: &NodeList<RedisRole>,

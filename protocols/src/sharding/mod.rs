@@ -113,6 +113,10 @@ impl Protocol for Sharding {
         Ok(())
     }
 
+    fn failure_timeout(config: &ShardingConfig) -> Option<Duration> {
+        Some(config.client_retry)
+    }
+
     fn recovery_time(
         config: &ShardingConfig,
         _: &NodeList<Role>,

@@ -103,6 +103,10 @@ impl Protocol for Vrrp {
         config::check_routers(node_list)
     }
 
+    fn failure_timeout(config: &VrrpConfig) -> Option<Duration> {
+        Some(config.advert_int.times(3))
+    }
+
     fn recovery_time(
         config: &VrrpConfig,
         _: &NodeList<VrrpRole>,

@@ -193,6 +193,10 @@ impl Protocol for Zab {
         roles::check(node_list)
     }
 
+    fn failure_timeout(config: &ZabConfig) -> Option<Duration> {
+        Some(config.sync_time())
+    }
+
     fn recovery_time(
         config: &ZabConfig,
         node_list: &NodeList<ZabRole>,

@@ -139,6 +139,10 @@ impl Protocol for ZookeeperRegistry {
         Zab::check_nodes(&converted(node_list, in_zookeeper), disks)
     }
 
+    fn failure_timeout(config: &ZookeeperRegistryConfig) -> Option<Duration> {
+        Some(config.granted_timeout())
+    }
+
     fn recovery_time(
         config: &ZookeeperRegistryConfig,
         node_list: &NodeList<RegistryRole>,

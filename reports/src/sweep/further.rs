@@ -25,6 +25,18 @@ pub struct Further {
     /// The seeds with random faults, but without a time limit for their recovery.
     #[serde(skip_serializing_if = "is_zero")]
     pub unchecked_recoveries: u64,
+    /// The seeds with aimed faults: those of `--search` and `--randomize`.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub searched_seeds: u64,
+    /// The faults with a duration, in a scenario with random ones.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub lasting_faults: u64,
+    /// Those of them that began during another one.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub overlapping_faults: u64,
+    /// How often a running node became a leader after the first of them. `None` without leaders.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub new_leaders: Option<u64>,
     /// The seeds in which a liveness property held only after its time limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub late: Option<Overdue>,
@@ -116,6 +128,14 @@ impl SweepSummary {
             strict_seeds: own.strict_seeds + more.strict_seeds,
             excused_seeds: own.excused_seeds + more.excused_seeds,
             unchecked_recoveries: own.unchecked_recoveries + more.unchecked_recoveries,
+            searched_seeds: own.searched_seeds + more.searched_seeds,
+            lasting_faults: own.lasting_faults + more.lasting_faults,
+            overlapping_faults: own.overlapping_faults + more.overlapping_faults,
+            new_leaders: own
+                .new_leaders
+                .into_iter()
+                .chain(more.new_leaders)
+                .reduce(u64::saturating_add),
             late: Overdue::sum([own.late, more.late]),
             unrecovered: Overdue::sum([own.unrecovered, more.unrecovered]),
         };
@@ -138,6 +158,26 @@ impl SweepSummary {
             return share;
         }
         format!("{share}; strict, without any exemption: {}", count(strict, "seed"))
+    }
+
+    /// What the random faults have amounted to; `None` without any.
+    #[doc(hidden)]
+    pub fn hardness(&self) -> Option<String> {
+        let Further { lasting_faults, overlapping_faults, new_leaders, searched_seeds, .. } =
+            self.further();
+        if lasting_faults == 0 {
+            return None;
+        }
+        let faults = count(lasting_faults, "fault");
+        let mut clauses = vec![format!("{faults}, {overlapping_faults} of them during another")];
+        clauses.extend(new_leaders.map(|leaders| count(leaders, "leader change")));
+        // Less than once in a seed is next to none.
+        let is_mild = overlapping_faults < self.seeds.run
+            || new_leaders.is_some_and(|leaders| leaders < self.seeds.run);
+        if is_mild && searched_seeds == 0 && self.is_met() {
+            clauses.push("`--search aimed` is harder".to_owned());
+        }
+        Some(clauses.join("; "))
     }
 
     /// The sentence about the late seeds.

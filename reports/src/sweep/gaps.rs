@@ -79,7 +79,7 @@ impl SweepSummary {
             notes.push(Gap::NoSuccess.to_string());
         }
         // Random settings draw kinds that the scenario does not name.
-        if self.has_random_faults() && !self.is_randomized() {
+        if self.has_random_faults() && !self.is_randomized() && self.further().searched_seeds == 0 {
             for fault in self.faults.iter().filter(|fault| fault.effective == 0) {
                 if self.steps.iter().all(|step| step.kind != fault.kind) {
                     notes.push(Gap::IdleFault(fault.kind.clone()).to_string());

@@ -154,6 +154,7 @@ fn numbers(out: &mut String, sweep: &SweepSummary) {
     wrapped(out, "not reached", &missing.join(", "));
     for (name, text) in [
         ("faults", faults.collect::<Vec<_>>().join("; ")),
+        ("search", sweep.hardness().unwrap_or_default()),
         ("exempt", exempt.collect::<Vec<_>>().join("; ")),
         ("excused", sweep.strictness()),
         (

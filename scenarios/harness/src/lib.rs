@@ -53,6 +53,8 @@ pub use check::Scenario;
 #[doc(inline)]
 pub use document::{Part, Path, Position, Problem};
 #[doc(inline)]
+pub use file::Search;
+#[doc(inline)]
 pub use run::{Entry, Expectation, Prepared, Registry, Run, judge, prepare, report, run};
 pub use test::{Test, TestError};
 pub use {history_checkers, reports, serde, sim_engine};

@@ -9,6 +9,7 @@ use super::language::LanguageArguments;
 use super::manual::{CompletionsArguments, ManArguments};
 use super::names::{MutantName, ScenarioName};
 use super::ranges::SeedRange;
+use super::search::SearchArguments;
 use crate::cli::commands::check_history::CheckHistoryArguments;
 use crate::cli::commands::explain::ExplainArguments;
 use crate::cli::commands::explore::ExploreArguments;
@@ -127,8 +128,10 @@ pub(crate) struct RunArguments {
     #[arg(long = "set", value_name = "PATH=VALUE")]
     pub(super) sets: Vec<String>,
     /// Also draw the settings, the number of nodes and the delays from the seed
-    #[arg(long)]
+    #[arg(long, conflicts_with = "search")]
     pub(super) randomize: bool,
+    #[command(flatten)]
+    pub(super) search: SearchArguments,
     /// Run a mutant; the expectations stay unchanged
     #[arg(long, value_name = "NAME", value_parser = MutantName, hide_possible_values = true)]
     pub(super) mutant: Option<String>,
@@ -259,8 +262,10 @@ pub(crate) struct ShrinkArguments {
     #[arg(long, value_name = "NAME")]
     pub(super) system: Option<String>,
     /// Draw the settings from the seed, as `sweep --randomize` does
-    #[arg(long)]
+    #[arg(long, conflicts_with = "search")]
     pub(super) randomize: bool,
+    #[command(flatten)]
+    pub(super) search: SearchArguments,
     /// Invariant to violate [default: the first that the seed violates]
     #[arg(long, value_name = "NAME")]
     pub(super) invariant: Option<String>,
@@ -287,6 +292,8 @@ pub(crate) struct MutantsArguments {
     /// Scenarios to run the mutants in, with their variants: names or files [default: the catalog]
     #[arg(value_name = "SCENARIO", value_parser = ScenarioName, hide_possible_values = true)]
     pub(super) scenarios: Vec<String>,
+    #[command(flatten)]
+    pub(super) search: SearchArguments,
     /// Check only mutants of this protocol
     #[arg(long, value_name = "NAME")]
     pub(super) protocol: Option<String>,

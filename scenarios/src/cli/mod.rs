@@ -38,6 +38,7 @@ mod ranges;
 mod ranking;
 mod records;
 mod reference;
+mod search;
 mod site;
 mod steps;
 mod trace;

@@ -8,6 +8,7 @@
 mod folder;
 mod mutation;
 mod rewording;
+mod search;
 mod selection;
 mod told;
 

@@ -88,6 +88,7 @@ impl<N: Node> Simulation<N> {
         let until = if self.stopped == Stopped::Quiet { self.until } else { self.now };
         let leaders = std::mem::take(&mut self.leaders).finish(until);
         let changes = self.meter.take_changes();
+        let turmoil = self.meter.turmoil;
         let mut outcome = self.outcome(until, &leaders);
         self.invariants.add_overtimes(&mut outcome.measurements.spans);
         let shards = outcome.history.shards(|key| {
@@ -99,8 +100,16 @@ impl<N: Node> Simulation<N> {
         let internals = std::mem::take(&mut self.sink.internals).into();
         let two_leaders = leaders.overlaps;
         let omitted = self.sink.outline.take_omitted();
-        let notes =
-            RunNotes { stall: self.stall, shards, changes, until, two_leaders, omitted, internals };
+        let notes = RunNotes {
+            stall: self.stall,
+            shards,
+            changes,
+            until,
+            two_leaders,
+            turmoil,
+            omitted,
+            internals,
+        };
         node_list.notes = Some(Box::new(notes));
         let (events, forgotten) = self.sink.into_parts();
         let trace = Trace { node_list, lexicon: self.lexicon, end: self.now, events, forgotten };

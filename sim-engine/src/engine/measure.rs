@@ -1,13 +1,14 @@
 //! Measurements of a run.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use crate::conditions::{Delay, DiskSpec, Link};
 use crate::id::NodeId;
 use crate::network::Topology;
 use crate::protocol::node::FactSpan;
 use crate::time::{Duration, Instant};
-use crate::trace::Measurements;
+use crate::trace::{Measurements, Turmoil};
 
 /// An operation stalls if it takes as long as this many slow messages and slow disk syncs.
 const STALL_STEPS: u64 = 10;
@@ -58,9 +59,28 @@ pub(super) struct Meter {
     /// The measured states that are active, with their start times.
     on: Vec<(NodeId, FactSpan, Instant)>,
     spans: BTreeMap<&'static str, Duration>,
+    pub(super) turmoil: Turmoil,
+    /// From the begin of the latest fault until all faults so far have ended.
+    faulty: Range<Instant>,
 }
 
 impl Meter {
+    pub(super) fn note_fault(&mut self, now: Instant, length: Duration) {
+        // Steps at one instant are parts of one fault, such as a torn write and its crash.
+        if self.turmoil.faults == 0 || now > self.faulty.start {
+            self.turmoil.faults += 1;
+            self.turmoil.overlaps += u64::from(now < self.faulty.end);
+        }
+        self.faulty = now..self.faulty.end.max(now + length);
+    }
+
+    /// A node has begun to lead. One that starts as a leader has not been chosen.
+    pub(super) fn note_leader(&mut self, now: Instant, was_running: bool) {
+        self.note_change(now);
+        let is_new = was_running && self.turmoil.faults > 0;
+        *self.turmoil.new_leaders.get_or_insert(0) += u64::from(is_new);
+    }
+
     /// Something has happened that can begin or end an outage.
     pub(super) fn note_change(&mut self, now: Instant) {
         if self.changes.last() != Some(&now) {

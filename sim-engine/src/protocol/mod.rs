@@ -97,6 +97,12 @@ pub trait Protocol {
         Ok(())
     }
 
+    /// Returns the silence after which a node counts as failed. The default pace of random faults
+    /// follows it.
+    fn failure_timeout(_config: &<Self::Node as Node>::Config) -> Option<Duration> {
+        None
+    }
+
     /// Returns how long the system needs after faults until its liveness properties hold, or why
     /// these settings guarantee no progress. `--randomize` allows that time, but at least that of
     /// the scenario.

@@ -17,6 +17,7 @@ pub use digest::{Digest, DigestHasher};
 pub use events::{
     CrashCause, DropCause, EventKind, FaultView, NodePart, SelectorMatch, Trace, TraceEvent,
 };
+pub use outages::Turmoil;
 pub use outcome::{
     FaultCount, InvariantResult, Measurements, MessageCounts, Outcome, Status, Stopped,
     ViolationRecord,

@@ -27,7 +27,26 @@ impl Outcome {
     }
 }
 
+/// How hard the faults of a run were.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Turmoil {
+    /// The faults with a duration.
+    pub faults: u64,
+    /// Those that began during another one.
+    pub overlaps: u64,
+    /// How often a running node became a leader after the first of them. `None` without leaders.
+    pub new_leaders: Option<u64>,
+}
+
 impl Trace {
+    /// Returns how hard the faults were, whatever was recorded.
+    #[doc(hidden)]
+    pub fn turmoil(&self) -> Turmoil {
+        self.node_list.notes.as_ref().map(|notes| notes.turmoil).unwrap_or_default()
+    }
+
     /// Returns the periods that [`Measurements::two_leaders`](crate::Measurements::two_leaders)
     /// adds up; `None` for a trace that no run has recorded.
     pub fn two_leaders(&self) -> Option<&[Range<Instant>]> {

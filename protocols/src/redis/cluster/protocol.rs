@@ -127,6 +127,10 @@ impl Protocol for RedisCluster {
         nodes::check_settings(config, node_list)
     }
 
+    fn failure_timeout(config: &RedisConfig) -> Option<Duration> {
+        Some(config.cluster.node_timeout)
+    }
+
     fn recovery_time(
         config: &RedisConfig,
         node_list: &NodeList<RedisRole>,

@@ -83,6 +83,10 @@ impl Protocol for RedisSentinel {
         nodes::check_settings(config, node_list)
     }
 
+    fn failure_timeout(config: &RedisConfig) -> Option<Duration> {
+        Some(config.sentinel.down_after)
+    }
+
     fn recovery_time(
         config: &RedisConfig,
         node_list: &NodeList<RedisRole>,

@@ -1,5 +1,6 @@
 //! What a test of a user's servers does with its faults, after the user's changes.
 
+use serde_json::json;
 use sim_engine::faults::Recover;
 use sim_engine::{Duration, Fault};
 
@@ -50,18 +51,18 @@ pub(super) fn with_quiet_end(scenario: Scenario) -> Result<Scenario, Problem> {
     if let Some(chaos) = &file.chaos {
         let times = chaos.times(file.duration);
         checks.extend(chaos.within.map(|within| times.until + within));
-        changes.push(format!("chaos.from={}", times.from.exact()));
-        changes.push(format!("chaos.until={}", times.until.exact()));
+        changes.push(("chaos.from".to_owned(), json!(times.from)));
+        changes.push(("chaos.until".to_owned(), json!(times.until)));
     }
     let Some(check) = checks.into_iter().max() else { return Ok(scenario) };
     let duration = file.duration.max(check + QUIET + AFTERWARDS);
-    changes.push(format!("duration={}", duration.exact()));
-    changes.push(format!("systems.0.config.{QUIET_END}={}", QUIET.exact()));
+    changes.push(("duration".to_owned(), json!(duration)));
+    changes.push((format!("systems.0.config.{QUIET_END}"), json!(QUIET)));
     for (index, workload) in file.workload.iter().enumerate() {
         if workload.from < check {
             let until = workload.until.unwrap_or(check).min(check);
-            changes.push(format!("workload.{index}.until={}", until.exact()));
+            changes.push((format!("workload.{index}.until"), json!(until)));
         }
     }
-    scenario.with_sets(&changes)
+    scenario.with_values(&changes)
 }

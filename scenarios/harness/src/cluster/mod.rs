@@ -212,6 +212,11 @@ impl<S: Server> Cluster<S> {
         Self { mutant: Some(name), ..self }
     }
 
+    /// Chooses how hard each seed searches, with the nodes and the network of the test.
+    pub fn search(self, search: crate::Search) -> Self {
+        self.set(&format!("chaos.search={}", search.name()))
+    }
+
     /// Lets each seed draw the network, the kinds of faults and late messages, too.
     pub fn randomize(self) -> Self {
         Self { randomizes: true, ..self }

@@ -134,6 +134,13 @@ impl Document {
         self.edits.push((path, editor.clone()));
     }
 
+    /// The paths that `--set` has changed.
+    pub(crate) fn overridden(&self) -> impl Iterator<Item = &Path> {
+        let is_set =
+            |editor: &Editor| matches!(editor, Editor::Flag(it) if it.starts_with("--set"));
+        self.edits.iter().filter(move |(_, editor)| is_set(editor)).map(|(path, _)| path)
+    }
+
     /// The whole document as a type.
     pub fn typed<T: DeserializeOwned>(&self) -> Result<T, Problem> {
         typed(&self.value, &Path::root()).map_err(|complaint| self.problem(complaint))

@@ -38,7 +38,7 @@ use sim_engine::{Duration, Outcome, Recording, ViolationRecord};
 
 use crate::check::{Scenario, read_at_most};
 use crate::document::{Document, Problem, compact};
-use crate::file::{FAILURE_FORMAT, check_newer_failure};
+use crate::file::{ChaosFile, FAILURE_FORMAT, check_newer_failure};
 use crate::file::{in_current_format, is_failure};
 use crate::run::{Prepared, Registry, prepare, run};
 use crate::sweep::Workers;
@@ -126,6 +126,9 @@ impl Failure {
         invariant: &str,
         command: String,
     ) -> Result<Self, Problem> {
+        if let Some(searched) = prepared.searched(seed) {
+            return Self::of(&searched.scenario, &searched.prepared, seed, invariant, command);
+        }
         let mut failure = Self {
             format: FAILURE_FORMAT.to_owned(),
             scenario: prepared.scenario.clone(),
@@ -234,7 +237,8 @@ impl Failure {
             return Err(problem("this is not a failure file".to_owned()).hint(hint));
         }
         check_newer_failure(origin, &document.value)?;
-        let value = in_current_format(document)?.value;
+        let mut value = in_current_format(document)?.value;
+        value.get_mut("run").and_then(keep_pace);
         let failure = serde_json::from_value(value).map_err(|error| problem(error.to_string()))?;
         Ok(Self { registry: registry.clone(), ..failure })
     }
@@ -346,6 +350,14 @@ impl Ready {
     pub(crate) fn find_violation(&self, invariant: &str) -> Option<ViolationRecord> {
         violation_of(&self.outcome(), invariant).cloned()
     }
+}
+
+/// States the pace that the random faults of an earlier release's file had. Newer files state it.
+fn keep_pace(run: &mut Value) -> Option<()> {
+    let duration = simplify::length(&run["duration"])?;
+    let chaos = run.get_mut("chaos").filter(|chaos| chaos.is_object())?;
+    ChaosFile::deserialize(&*chaos).ok()?.times(duration).state_pace(chaos);
+    Some(())
 }
 
 fn violation_of<'o>(outcome: &'o Outcome, invariant: &str) -> Option<&'o ViolationRecord> {

@@ -86,20 +86,7 @@ pub(crate) const fn class(info: &MutantInfo) -> &'static str {
 pub fn stages(entry: &Entry, scenarios: &[Scenario]) -> Result<Vec<Stage>, Problem> {
     let mut stages = Vec::new();
     for base in scenarios {
-        let all = base.clone().with_variants()?;
-        for scenario in all.into_iter().filter(|scenario| !scenario.is_slow()) {
-            for system in scenario.systems() {
-                let prepared = prepare(&scenario, system, None)?;
-                if prepared.protocol == entry.name {
-                    stages.push(Stage {
-                        scenario: scenario.clone(),
-                        system: system.to_owned(),
-                        mutant: prepared.mutant,
-                        violates: prepared.expectation.violates().to_vec(),
-                    });
-                }
-            }
-        }
+        stages.extend(Stage::of(entry, &base.clone().with_variants()?)?);
     }
     Ok(stages)
 }
@@ -209,6 +196,25 @@ fn try_one(stage: &Stage, info: &MutantInfo, prepared: &Prepared, seed: u64) -> 
 }
 
 impl Stage {
+    /// Those of these scenarios that run a protocol, without their variants.
+    pub fn of(entry: &Entry, scenarios: &[Scenario]) -> Result<Vec<Self>, Problem> {
+        let mut stages = Vec::new();
+        for scenario in scenarios.iter().filter(|scenario| !scenario.is_slow()) {
+            for system in scenario.systems() {
+                let prepared = prepare(scenario, system, None)?;
+                if prepared.protocol == entry.name {
+                    stages.push(Self {
+                        scenario: scenario.clone(),
+                        system: system.to_owned(),
+                        mutant: prepared.mutant,
+                        violates: prepared.expectation.violates().to_vec(),
+                    });
+                }
+            }
+        }
+        Ok(stages)
+    }
+
     /// True if it has no mutant and expects no violation.
     pub fn is_clean(&self) -> bool {
         self.mutant.is_none() && self.violates.is_empty()

@@ -12,6 +12,9 @@ use crate::run::{Drawn, Prepared, without};
 /// The run of `seed` as a scenario of its own, with the same events and the same digest. It expects
 /// that all invariants hold.
 pub fn concrete(scenario: &Scenario, system: &Prepared, seed: u64) -> Result<Value, Problem> {
+    if let Some(searched) = system.searched(seed) {
+        return concrete(&searched.scenario, &searched.prepared, seed);
+    }
     let Drawn { steps, operations } = system.drawn(seed);
     let mut concrete = without(&system.standalone(seed), &["chaos", "workload"]);
     concrete["systems"][0] = without(&concrete["systems"][0], &["nodes"]);

@@ -26,7 +26,7 @@ pub(crate) use bounds::{
     DURATION_MAX, EVENTS_MAX, FAULTS_MAX, NAME_MAX, NODES_MAX, OPERATIONS_MAX, REPEATS_MAX,
     ROOMS_MAX, STEPS_MAX, SYSTEMS_MAX, VARIANTS_MAX,
 };
-pub use chaos::{ChaosFile, ChaosTimes};
+pub use chaos::{ChaosFile, ChaosTimes, Search};
 pub(crate) use chaos::{KnobsFile, SpanFile};
 pub use chart::{ChartFile, Plot, STALE_READS, Take};
 pub(crate) use chart_figure::{CHARTS_MAX, RUNS_MAX, VALUES_MAX};

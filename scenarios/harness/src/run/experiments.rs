@@ -19,6 +19,9 @@ fn violated(outcome: &Outcome) -> impl Iterator<Item = &'static str> {
 
 /// Adds the results to the trace of a recorded run.
 pub(super) fn declare(prepared: &Prepared, seed: u64, run: &mut Run) {
+    if let Some(searched) = prepared.searched(seed) {
+        return declare(&searched.prepared, seed, run);
+    }
     if violated(&run.outcome).next().is_none() {
         return;
     }

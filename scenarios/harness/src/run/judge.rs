@@ -87,8 +87,18 @@ impl Expectation {
         Ok(Self { expect: expect.clone(), lines, protocol: entry.name, has_random_settings: false })
     }
 
-    /// The expectation for random settings: no violation but those that they or the scenario allow.
+    /// The expectation for random settings.
     pub(crate) fn with_random_settings(
+        self,
+        exemptions: &[Exemption],
+        strict: Option<&sim_engine::Strict>,
+    ) -> Self {
+        Self { has_random_settings: true, ..self.beyond_the_file(exemptions, strict) }
+    }
+
+    /// The expectation for a run that the file does not describe: no violation but known limits
+    /// and those that the scenario allows.
+    pub(crate) fn beyond_the_file(
         mut self,
         exemptions: &[Exemption],
         strict: Option<&sim_engine::Strict>,
@@ -104,7 +114,6 @@ impl Expectation {
             ..ExpectFile::default()
         };
         self.lines.iter_mut().for_each(|line| line.may_miss = true);
-        self.has_random_settings = true;
         self
     }
 

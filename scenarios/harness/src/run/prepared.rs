@@ -14,10 +14,11 @@ use super::lesson::Lesson;
 use super::protocol::{
     Built, Delays, Draft, Drawn, Entry, Extent, Facts, Fork, Logs, Runner, Timetable, Variation,
 };
+use super::randomize::SearchStart;
 use super::subjects;
 use crate::check::{Scenario, nodes_of, topology};
 use crate::document::{Complaint, Path, Problem, suggest};
-use crate::file::ExpectFile;
+use crate::file::{ChaosTimes, ExpectFile};
 
 /// A system of a scenario that is ready to run.
 #[derive(Debug)]
@@ -60,6 +61,9 @@ pub struct Prepared {
     pub(crate) no_progress: Option<&'static str>,
     /// The conditions of a strict seed.
     pub(crate) strict: Option<&'static sim_engine::Strict>,
+    pub(super) chaos_times: Option<ChaosTimes>,
+    /// Present if each seed draws a scenario of its own; see [`Self::searched`].
+    pub(super) search: Option<Box<SearchStart>>,
     /// The file, with the variant and the changes applied.
     pub(super) value: Value,
     /// What the caption of each step is about.
@@ -90,6 +94,7 @@ pub fn prepare(
 ) -> Result<Prepared, Problem> {
     let index = scenario.system(system)?;
     let refusal = |other: &Scenario| prepare(other, system, mutant).err();
+    let search = SearchStart::of(scenario, mutant);
     let (entry, mutant) = protocol(scenario, index, mutant)?;
     let complete = || {
         let node_specs = nodes_of(&scenario.file, index)?;
@@ -136,6 +141,8 @@ pub fn prepare(
         incident,
         no_progress: None,
         strict: None,
+        chaos_times: built.chaos_times,
+        search,
         value: scenario.value().clone(),
         subjects,
         figure: lesson,
@@ -205,7 +212,11 @@ impl Prepared {
     /// The steps and operations drawn for `seed`.
     #[doc(hidden)]
     pub fn drawn(&self, seed: u64) -> Drawn {
-        self.runner.drawn(seed)
+        let Some(searched) = self.searched(seed) else { return self.runner.drawn(seed) };
+        let own_steps = self.value["steps"].as_array().map_or(0, Vec::len);
+        let mut drawn = searched.prepared.drawn(seed);
+        drawn.steps.splice(..0, searched.scenario.file.steps.into_iter().skip(own_steps));
+        drawn
     }
 
     /// The faults of a run, under the names of `chaos.kinds`.
@@ -228,7 +239,10 @@ impl Prepared {
     /// What the clients see in the run of `seed`. No invariant is checked.
     #[doc(hidden)]
     pub fn history(&self, seed: u64) -> History {
-        self.runner.history(seed)
+        match self.searched(seed) {
+            Some(searched) => searched.prepared.history(seed),
+            None => self.runner.history(seed),
+        }
     }
 
     /// Begins the run of `seed` with more faults; `None` if the servers are external programs.
@@ -264,6 +278,8 @@ pub(crate) fn run_with_deviations(
     seed: u64,
     extent: impl Into<Extent>,
 ) -> (Run, Vec<Deviation>) {
+    let searched = prepared.searched(seed);
+    let prepared = searched.as_ref().map_or(prepared, |searched| &searched.prepared);
     let extent = extent.into();
     let recording = extent.recording;
     let (observer, receiver) = prepared.incident.needs_observer().then(Observer::new).unzip();

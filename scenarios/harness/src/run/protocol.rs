@@ -16,7 +16,7 @@ use super::judge::Line;
 use super::own::OwnDraws;
 use crate::check::nodes::NodeFile;
 use crate::document::Complaint;
-use crate::file::{OperationAtFile, ScenarioFile, StepFile};
+use crate::file::{ChaosTimes, OperationAtFile, ScenarioFile, StepFile};
 
 /// Returns the schema of a type of a protocol.
 pub(crate) type Describe = fn(&mut SchemaGenerator) -> Schema;
@@ -263,6 +263,7 @@ pub struct Built {
     pub(crate) exemptions: Vec<Exemption>,
     pub(crate) has_clients: bool,
     pub(crate) warnings: Vec<Complaint>,
+    pub(crate) chaos_times: Option<ChaosTimes>,
     /// Present if the servers are external programs.
     pub logs: Option<Logs>,
     /// Those of the protocol that its runs report, if that depends on the settings.

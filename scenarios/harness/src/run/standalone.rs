@@ -8,6 +8,9 @@ impl Prepared {
     /// A scenario with the same run and no other system. It expects that all invariants hold.
     #[doc(hidden)]
     pub fn standalone(&self, seed: u64) -> Value {
+        if let Some(searched) = self.searched(seed) {
+            return searched.prepared.standalone(seed);
+        }
         let list = |name| self.value[name].as_array().into_iter().flatten();
         let name = json!(self.system);
         let system = list("systems").filter(|system| system["name"] == name).map(|system| {
@@ -19,6 +22,10 @@ impl Prepared {
         });
         let is_own = |step: &&Value| step["only"].as_array().is_none_or(|all| all.contains(&name));
         let mut file = without(&self.value, &["$schema", "variants", "expect", "charts", "figure"]);
+        if let Some(times) = self.chaos_times {
+            file["chaos"] = without(&file["chaos"], &["search"]);
+            times.state_pace(&mut file["chaos"]);
+        }
         file["title"] = json!(self.title);
         file["lesson"] = json!(self.lesson);
         file["seed"] = json!(seed);

@@ -12,7 +12,9 @@ use super::protocol::Draft;
 use super::subjects;
 use super::targets::Targets;
 use crate::document::{Complaint, Path};
-use crate::file::{ActionFile, KnobsFile, OwnStep, RepeatFile, ScenarioFile, SpanFile, StepFile};
+use crate::file::{
+    ActionFile, ChaosTimes, KnobsFile, OwnStep, RepeatFile, ScenarioFile, SpanFile, StepFile,
+};
 
 /// An administrator's command before it is typed.
 #[derive(Clone, Debug)]
@@ -153,8 +155,12 @@ fn plan_step(
 }
 
 /// The random faults, if there are any.
-pub(crate) fn plan_chaos(file: &ScenarioFile, names: &Names<'_>) -> Found<Option<Chaos>> {
-    let Some(chaos) = &file.chaos else { return Ok(None) };
+pub(crate) fn plan_chaos(
+    file: &ScenarioFile,
+    times: Option<ChaosTimes>,
+    names: &Names<'_>,
+) -> Found<Option<Chaos>> {
+    let Some((chaos, times)) = file.chaos.as_ref().zip(times) else { return Ok(None) };
     if !names.node_list.iter().any(|(_, node_spec)| !node_spec.is_client) {
         let what = "`chaos` requires at least one node that is not a client";
         return Err(Complaint::new(&Path::root().key("chaos"), what));
@@ -166,7 +172,6 @@ pub(crate) fn plan_chaos(file: &ScenarioFile, names: &Names<'_>) -> Found<Option
     let kinds: Vec<ChaosKind> = ChaosKind::ALL.into_iter().filter(fits).collect();
     let tuned = |kind: &ChaosKind| Some((*kind, knobs(chaos.tune.get(kind.name())?)));
     let core = chaos.core.as_ref().map(|core| targets.several(&core.0, &path.key("core")));
-    let times = chaos.times(file.duration);
     Ok(Some(Chaos {
         from: Instant::ZERO + times.from,
         until: Instant::ZERO + times.until,

@@ -79,6 +79,9 @@ pub fn build_with<P: Protocol + 'static>(
     let exemptions = P::exemptions(&config, &faults.collect::<Vec<_>>());
     let late = node_list.ids().zip(&draft.node_specs).filter(|(_, node_spec)| node_spec.is_late);
     let has_clients = node_list.iter().any(|(_, node_spec)| node_spec.is_client);
+    // The systems of a comparison get the same faults.
+    let timeout = P::failure_timeout(&config).filter(|_| file.systems.len() == 1);
+    let chaos_times = file.chaos.as_ref().map(|chaos| chaos.paced(file.duration, timeout));
     let runner = Typed::<P> {
         engine,
         adjust,
@@ -87,7 +90,7 @@ pub fn build_with<P: Protocol + 'static>(
         steps,
         spellings,
         workloads: Workloads::new(file, &names)?.with_own(draft.own_draws.clone()),
-        chaos: plan_chaos(file, &names)?,
+        chaos: plan_chaos(file, chaos_times, &names)?,
         link: Link {
             delay: file.network.delay,
             loss: file.network.loss.0,
@@ -111,6 +114,7 @@ pub fn build_with<P: Protocol + 'static>(
         exemptions,
         has_clients,
         warnings,
+        chaos_times,
         logs: None,
         invariants: None,
     })

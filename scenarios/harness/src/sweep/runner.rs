@@ -6,7 +6,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::time::Duration;
 
 use super::Sweep;
-use super::seed::{Abort, SeedResult, run_seed};
+use super::seed::{Abort, SeedResult, run_drawn, run_seed};
 use crate::check::Scenario;
 use crate::document::Problem;
 use crate::run::{Prepared, prepare, randomized_without_variants};
@@ -66,21 +66,10 @@ impl Source {
         if !self.randomizes {
             return run_seed(prepared, seed);
         }
-        let drawn = match randomized_without_variants(
-            &self.scenario,
-            &self.system,
-            self.mutant.as_deref(),
-            seed,
-        ) {
-            Ok(drawn) => drawn.prepared,
-            Err(problem) => {
-                return SeedResult { seed, end: Err(Abort::Panic(problem.to_string())) };
-            }
-        };
-        let mut result = run_seed(&drawn, seed);
-        if let Ok(ended) = &mut result.end {
-            ended.set_exempt(drawn.exemptions, drawn.no_progress);
+        let mutant = self.mutant.as_deref();
+        match randomized_without_variants(&self.scenario, &self.system, mutant, seed) {
+            Ok(drawn) => run_drawn(drawn.prepared, seed),
+            Err(problem) => SeedResult { seed, end: Err(Abort::Panic(problem.to_string())) },
         }
-        result
     }
 }

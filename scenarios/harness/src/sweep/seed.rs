@@ -7,6 +7,7 @@ use reports::sweep::{Expected, Operations, Overdue, Seconds};
 use serde::{Deserialize, Serialize};
 use sim_engine::{
     Exemption, FaultCount, Instant, InvariantResult, Outcome, Recording, Status, Stopped, Strict,
+    Turmoil,
 };
 
 use crate::run::panics::catch;
@@ -74,6 +75,7 @@ pub(crate) struct Ended {
     pub(crate) has_excused_failure: bool,
     /// The conditions of a strict seed.
     pub(crate) strict: Option<&'static Strict>,
+    pub(crate) turmoil: Turmoil,
 }
 
 /// A violation in a run.
@@ -88,6 +90,9 @@ pub(crate) struct Breach {
 
 /// Runs one seed without recording its events.
 pub(crate) fn run_seed(prepared: &Prepared, seed: u64) -> SeedResult {
+    if let Some(searched) = prepared.searched(seed) {
+        return run_drawn(searched.prepared, seed);
+    }
     let end = catch(|| {
         let (run, mut deviations) = run_with_deviations(prepared, seed, Recording::Nothing);
         let outcome = &run.outcome;
@@ -97,6 +102,7 @@ pub(crate) fn run_seed(prepared: &Prepared, seed: u64) -> SeedResult {
         Ended {
             exempt: prepared.expectation.exemptions(outcome),
             strict: prepared.strict,
+            turmoil: run.trace.turmoil(),
             faults: prepared.faults(outcome),
             deviations: deviations
                 .map(|unmet| Breach { invariant: unmet.field, at, why: unmet.why, limit: None })
@@ -105,6 +111,15 @@ pub(crate) fn run_seed(prepared: &Prepared, seed: u64) -> SeedResult {
         }
     });
     SeedResult { seed, end: end.map_err(Abort::Panic) }
+}
+
+/// Runs a seed in the system that it has drawn.
+pub(super) fn run_drawn(drawn: Prepared, seed: u64) -> SeedResult {
+    let mut result = run_seed(&drawn, seed);
+    if let Ok(ended) = &mut result.end {
+        ended.set_exempt(drawn.exemptions, drawn.no_progress);
+    }
+    result
 }
 
 impl From<&Outcome> for Ended {
@@ -150,6 +165,7 @@ impl From<&Outcome> for Ended {
                 .concat(),
             exempt: Vec::new(),
             strict: None,
+            turmoil: Turmoil::default(),
         }
     }
 }

@@ -14,7 +14,7 @@ use sim_engine::{DigestHasher, Exemption, Fault, InvariantInfo, InvariantKind, S
 
 use super::Sweep;
 use super::seed::{Abort, Breach, Ended, SeedResult, is_allowed};
-use crate::file::{ActionFile, RECOVERY_ACTIONS, StepFile};
+use crate::file::{ActionFile, RECOVERY_ACTIONS, Search, StepFile};
 use crate::run::Prepared;
 
 /// The invariant about clients of a system that promises no consistency of reads.
@@ -197,6 +197,12 @@ fn further(sweep: &Sweep<'_>, one: &SweepSummary, ended: &Ended) -> Further {
     further.strict_seeds = u64::from(ended.strict.is_some());
     further.excused_seeds = u64::from(is_excused);
     further.unchecked_recoveries = u64::from(is_unchecked);
+    if let Some(chaos) = &sweep.scenario.file.chaos {
+        further.searched_seeds = u64::from(sweep.randomizes || chaos.search != Search::Plain);
+        further.lasting_faults = ended.turmoil.faults;
+        further.overlapping_faults = ended.turmoil.overlaps;
+        further.new_leaders = ended.turmoil.new_leaders;
+    }
     further.late.clone_from(&ended.late);
     further.unrecovered = unrecovered.find(|it| !is_allowed(&one.expect, &it.invariant)).cloned();
     further

@@ -49,6 +49,7 @@ pub struct Test {
     seeds: Range<u64>,
     mutant: Option<String>,
     randomizes: bool,
+    search: Option<crate::Search>,
     out: PathBuf,
     /// If the servers are real code, which may have randomness of its own: what helps against it.
     cure: Option<String>,
@@ -65,6 +66,7 @@ impl Test {
             seeds: 0..20,
             mutant: None,
             randomizes: false,
+            search: None,
             out: PathBuf::from(OUT),
             cure: None,
             escape: None,
@@ -109,6 +111,12 @@ impl Test {
         Self { mutant: Some(name.to_owned()), ..self }
     }
 
+    /// Chooses how hard each seed searches, with the settings of the scenario. That must have
+    /// `chaos`.
+    pub fn search(self, search: crate::Search) -> Self {
+        Self { search: Some(search), ..self }
+    }
+
     /// Lets each seed draw the settings, too. The scenario must have `chaos`.
     pub fn randomize(self) -> Self {
         Self { randomizes: true, ..self }
@@ -131,6 +139,12 @@ impl Test {
     ///
     /// Any result but a pass is an error, so that `?` fails the test.
     pub fn run(&self) -> Result<(), TestError> {
+        let Some(search) = self.search else { return self.run_seeds() };
+        let change = self.scenario.search_change(search.name())?;
+        Self { scenario: self.scenario.clone().with_sets(&[change])?, ..self.clone() }.run_seeds()
+    }
+
+    fn run_seeds(&self) -> Result<(), TestError> {
         if self.seeds.is_empty() {
             return Err(Problem::new(format!("the range {:?} has no seed", self.seeds)).into());
         }
@@ -214,6 +228,7 @@ impl Test {
         let mutant = self.mutant.as_deref();
         let options = |system| {
             let mut options = command::changes(system, &[], mutant);
+            options.extend(self.search.map(|search| format!("--search {}", search.name())));
             options.extend(self.randomizes.then(|| "--randomize".to_owned()));
             options
         };

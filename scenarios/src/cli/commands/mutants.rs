@@ -5,7 +5,7 @@ use std::fmt::Write;
 use indicatif::{ProgressBar, ProgressStyle};
 use partitura::Scenario;
 use partitura::document::{Problem, suggest};
-use partitura::failure::{Stage, Verdict, hunt, stages};
+use partitura::failure::{Stage, Verdict, hunt};
 use partitura::run::Entry;
 use partitura::sweep::panics_are_results;
 use reports::sweep::count;
@@ -46,7 +46,8 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
         for info in entry.mutants {
             bar.set_message(format!("{}/{}", entry.name, info.mutant.0));
             let repeat = |scenario: &Scenario, system: &str, seed| {
-                let changes = changes(Some(system), &[], Some(info.mutant.0));
+                let sets = arguments.search.where_random(&[], scenario);
+                let changes = changes(Some(system), &sets, Some(info.mutant.0));
                 format!("{} --seed {seed}", command(scenario, &changes))
             };
             let seeds = (seeds.from, seeds.to);
@@ -108,15 +109,20 @@ fn selection(arguments: &MutantsArguments) -> Result<Vec<(&'static Entry, Vec<St
     if names.is_empty() {
         names.extend(catalog::ALL.iter().map(|known| known.name));
     }
-    let scenarios =
-        names.into_iter().map(input::harness_scenario).collect::<Result<Vec<_>, _>>()?;
+    let mut scenarios = Vec::new();
+    for name in names {
+        for scenario in input::harness_scenario(name)?.with_variants()? {
+            let sets = arguments.search.where_random(&[], &scenario);
+            scenarios.push(scenario.with_sets(&sets)?);
+        }
+    }
     let missing = |protocol: &str| {
         Problem::new(format!("no scenario runs {protocol} and expects no violation"))
             .hint("name such a scenario: `mutants FILE`".to_owned())
     };
     let mut selection = Vec::new();
     for entry in entries(arguments.protocol.as_deref())? {
-        let stages = stages(entry, &scenarios)?;
+        let stages = Stage::of(entry, &scenarios)?;
         if stages.iter().any(Stage::is_clean) {
             selection.push((entry, stages));
         } else if arguments.scenarios.is_empty() || arguments.protocol.is_some() {

@@ -34,6 +34,8 @@ pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
     };
     let original =
         input::scenario(argument).map_err(|problem| suggest_command(argument, problem))?;
+    let sets = arguments.search.after(&arguments.sets, &original)?;
+    let arguments = &RunArguments { sets, ..arguments.clone() };
     let scenario = original.clone().with_sets(&arguments.sets)?;
     // A mutant lacks a rule that the texts may rely on.
     let has_texts = arguments.mutant.is_none() && premise::holds(&original, &scenario);
@@ -70,7 +72,7 @@ pub(super) fn answer_for(
         input::note_warnings(&system.prepared);
         notes += &on_long_run(system, report);
         // Random settings draw their own faults and limits.
-        if !arguments.randomize {
+        if system.changes.is_empty() && !arguments.randomize {
             notes += &unjudged::of_run(system, &report.outcome);
         }
     }
@@ -224,7 +226,7 @@ fn suggest_command(word: &str, problem: Problem) -> Problem {
 fn drawn(systems: &[Randomized]) -> String {
     let mut out = String::new();
     for system in systems.iter().filter(|system| !system.changes.is_empty()) {
-        for (path, value) in &system.changes {
+        for (path, value) in system.changes.iter().filter(|(path, _)| path != "chaos.search") {
             let change = match value.as_array() {
                 Some(steps) if path == "steps" => {
                     format!("{} steps with commands or aimed faults", steps.len())
@@ -252,6 +254,9 @@ pub(super) fn prepared(
             return randomized(scenario, system, mutant, seed);
         }
         let prepared = prepare(scenario, system, mutant)?;
+        if let Some(searched) = prepared.searched(seed) {
+            return Ok(Randomized::of(searched));
+        }
         Ok(Randomized { scenario: scenario.clone(), prepared, changes: Vec::new() })
     };
     systems.into_iter().map(one).collect()

@@ -103,9 +103,11 @@ fn load_failure(arguments: &ShrinkArguments) -> Result<Option<Failure>, Problem>
     if !is_failure_file(&text) {
         return Ok(None);
     }
-    let has_changes = arguments.randomize || !arguments.sets.is_empty();
+    let has_changes =
+        arguments.randomize || arguments.search.is_given() || !arguments.sets.is_empty();
     if arguments.seed.is_some() || has_changes || arguments.mutant.is_some() {
-        let what = "`--seed`, `--set`, `--randomize` and `--mutant` cannot change a failure file";
+        let what = "`--seed`, `--set`, `--search`, `--randomize` and `--mutant` cannot change a \
+                    failure file";
         return Err(Problem::new(what));
     }
     input::parse_failure(&arguments.name, &text).map(Some)
@@ -113,7 +115,9 @@ fn load_failure(arguments: &ShrinkArguments) -> Result<Option<Failure>, Problem>
 
 /// Runs the scenario. Returns its violation as a failure, or the answer if there is none.
 fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, Answer>, Problem> {
-    let scenario = input::scenario(&arguments.name)?.with_sets(&arguments.sets)?;
+    let scenario = input::scenario(&arguments.name)?;
+    let sets = arguments.search.after(&arguments.sets, &scenario)?;
+    let scenario = scenario.with_sets(&sets)?;
     let Some(seed) = arguments.seed else {
         return Err(Problem::new("`--seed N` is missing")
             .hint(format!("`{PROGRAM} sweep` finds seeds that violate an invariant")));
@@ -129,13 +133,17 @@ fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, Answer>, 
             let drawn = randomized(&scenario, system, mutant, seed)?;
             (drawn.scenario, drawn.prepared)
         } else {
-            (scenario.clone(), prepare(&scenario, system, mutant)?)
+            let prepared = prepare(&scenario, system, mutant)?;
+            match prepared.searched(seed) {
+                Some(searched) => (searched.scenario.into(), searched.prepared),
+                None => (scenario.clone(), prepared),
+            }
         };
         let wanted = arguments.invariant.as_deref();
         let outcome = run(&prepared, seed, Recording::Nothing).outcome;
         is_limited |= matches!(outcome.stopped, Stopped::EventLimit | Stopped::MailLimit);
         if let Some((invariant, _)) = first_violation(&prepared, outcome, wanted)? {
-            let mut changes = command::changes(Some(system), &arguments.sets, mutant);
+            let mut changes = command::changes(Some(system), &sets, mutant);
             changes.extend(arguments.randomize.then(|| "--randomize".to_owned()));
             changes.push(format!("--seed {seed}"));
             let command = command::command(&scenario, &changes);

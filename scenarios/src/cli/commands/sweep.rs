@@ -16,6 +16,7 @@ use crate::cli::language::LanguageArguments;
 use crate::cli::mishaps::Mishaps;
 use crate::cli::names::{MutantName, ScenarioName};
 use crate::cli::ranges::SeedRange;
+use crate::cli::search::SearchArguments;
 use crate::cli::{charts, comparison, folder};
 
 /// More sweeps than this are printed as one verdict.
@@ -49,8 +50,10 @@ pub(crate) struct SweepArguments {
     #[arg(long, value_name = "PATH=A..B|A,B,C")]
     vary: Vec<String>,
     /// Also draw the settings, the number of nodes and the delays from the seed
-    #[arg(long)]
+    #[arg(long, conflicts_with = "search")]
     randomize: bool,
+    #[command(flatten)]
+    search: SearchArguments,
     /// Run a mutant; the expectations stay unchanged
     #[arg(long, value_name = "NAME", value_parser = MutantName, hide_possible_values = true)]
     mutant: Option<String>,
@@ -123,10 +126,11 @@ fn cases(arguments: &SweepArguments, account: &mut Account) -> Result<Vec<Case>,
     let mut cases = Vec::new();
     let variations = variations(&arguments.vary)?;
     for scenario in scenarios {
-        let base = scenario.with_sets(&arguments.sets)?;
+        let sets = arguments.search.after(&arguments.sets, &scenario)?;
+        let base = scenario.with_sets(&sets)?;
         for values in &variations {
             let scenario = base.clone().with_sets(values)?;
-            let sets = arguments.sets.iter().chain(values).cloned().collect();
+            let sets = sets.iter().chain(values).cloned().collect();
             let system = arguments.system.clone();
             let mutant = arguments.mutant.clone();
             let varied = values.clone();
@@ -153,8 +157,9 @@ fn folder(arguments: &SweepArguments, plan: &Plan<'_>) -> Result<PathBuf, Proble
     };
     let name = format!("{name}-{}..{}", seeds.from, seeds.to);
     let name = folder::randomized(name, arguments.randomize);
-    let changes = || arguments.sets.iter().chain(&arguments.vary).cloned().collect::<Vec<_>>();
-    let usual = folder::of_run(&name, &changes(), arguments.mutant.as_deref());
+    let common = plan.cases.first().and_then(|case| case.sets.strip_suffix(&case.varied[..]));
+    let changes = [common.unwrap_or_default(), &arguments.vary].concat();
+    let usual = folder::of_run(&name, &changes, arguments.mutant.as_deref());
     let labels: Vec<String> = sweeps(plan)?.iter().map(|(sweep, _)| label(sweep)).collect();
     let summary = format!("summary{}.json", plan.limits.suffix());
     let other = |folder: &Path| folder::other_sweep(&folder.join(&summary), &labels);

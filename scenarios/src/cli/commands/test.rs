@@ -18,6 +18,7 @@ use crate::cli::commands::summaries::{Printing, is_on_github, locate_failures};
 use crate::cli::commands::verdict::Verdict;
 use crate::cli::mishaps::Mishaps;
 use crate::cli::ranges::SeedRange;
+use crate::cli::search::SearchArguments;
 use crate::cli::{folder, index, input, output};
 use crate::scenario::Scenario;
 
@@ -37,8 +38,10 @@ pub(crate) struct TestArguments {
     #[arg(long = "set", value_name = "PATH=VALUE")]
     sets: Vec<String>,
     /// Also draw the settings of scenarios with random faults
-    #[arg(long)]
+    #[arg(long, conflicts_with = "search")]
     randomize: bool,
+    #[command(flatten)]
+    search: SearchArguments,
     /// Also run scenarios with the tag `slow`
     #[arg(long)]
     slow: bool,
@@ -127,9 +130,10 @@ fn cases(arguments: &TestArguments, account: &mut Account) -> Result<Vec<Case>, 
         return Err(Problem::new("all selected scenarios have the tag `slow`").hint(hint));
     }
     let case = |scenario: Scenario| {
-        let scenario = scenario.with_sets(&arguments.sets)?;
+        let sets = arguments.search.where_random(&arguments.sets, &scenario);
+        let scenario = scenario.with_sets(&sets)?;
         let randomizes = arguments.randomize && scenario.file.chaos.is_some();
-        Ok(Case { sets: arguments.sets.clone(), ..Case::new(scenario, randomizes) })
+        Ok(Case { sets, ..Case::new(scenario, randomizes) })
     };
     scenarios.into_iter().map(case).collect()
 }

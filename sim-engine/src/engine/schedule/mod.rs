@@ -168,6 +168,9 @@ impl<N: Node> Simulation<N> {
             self.report_fault_in_recovery();
         }
         if let Some(length) = step.lasts {
+            if changed > 0 {
+                self.meter.note_fault(self.now, length);
+            }
             self.schedule_end(event, length);
         }
         self.view_all(event);

@@ -129,6 +129,7 @@ pub(crate) struct RunNotes {
     pub(crate) until: Instant,
     /// The periods with two leaders.
     pub(crate) two_leaders: Vec<Range<Instant>>,
+    pub(crate) turmoil: crate::trace::Turmoil,
     pub(crate) omitted: Omitted,
     /// Empty unless everything was recorded.
     pub(crate) internals: Arc<Internals>,

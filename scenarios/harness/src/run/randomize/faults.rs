@@ -19,17 +19,23 @@ impl Draw<'_> {
     /// The faults of `chaos`: a quarter of the kinds, and those of the drawn steps.
     pub(super) fn random_faults(&mut self) {
         let of_steps = std::mem::take(&mut self.kinds);
-        let mut kinds: Vec<&str> = self.survives.to_vec();
+        let mut kinds: Vec<&str> = self.survives.clone();
         kinds.retain(|kind| self.is(25) || of_steps.contains(kind));
         if kinds.is_empty() && self.is_restricted() {
-            kinds.extend(self.pick(self.survives));
+            kinds.extend(self.pick(&self.survives.clone()));
         }
-        if !kinds.is_empty() {
+        if kinds.is_empty() || self.keeps("kinds") {
+            kinds = self.chaos.kinds.iter().map(String::as_str).collect();
+        } else {
             self.change("chaos.kinds", json!(kinds));
         }
         self.scale("chaos.every", self.times.every, EVERY);
-        self.scale("chaos.lasts", self.times.lasts, LASTS);
-        if self.is(50) {
+        if !self.keeps("lasts") {
+            self.scale("chaos.lasts", self.times.lasts, LASTS);
+        }
+        if self.has_reserved_crashes {
+            self.leave_reserved_node(&kinds);
+        } else if !self.keeps("down_max") && self.is(50) {
             let most = self.rng.between(1, 3);
             self.change("chaos.down_max", json!(most));
         }
@@ -51,7 +57,7 @@ impl Draw<'_> {
     /// Each server's clock runs fast or slow while faults last. Single drifts rarely meet a slow
     /// holder of a lease together with a fast issuer.
     pub(super) fn drifting_clocks(&mut self, servers: &[String]) {
-        if !(self.is(15) && self.may_inject(&["clock-drift"])) {
+        if self.keeps("lasts") || !(self.is(15) && self.may_inject(&["clock-drift"])) {
             return;
         }
         let Some(drift) = self.pick(DRIFTS) else { return };
@@ -68,7 +74,8 @@ impl Draw<'_> {
     pub(super) fn lasting_failure(&mut self, servers: &[String]) {
         let (from, until) = self.window();
         let has_core = self.chaos.core.is_some() || self.is_fixed("chaos.core");
-        if has_core || servers.len() < 3 || until == 0 || !self.is(10) {
+        let is_limited = ["core", "lasts", "down_max"].iter().any(|field| self.keeps(field));
+        if has_core || is_limited || servers.len() < 3 || until == 0 || !self.is(10) {
             return;
         }
         if self.is(50) && self.may_inject(&["cut"]) {

@@ -13,7 +13,8 @@ const PAUSE: u64 = 50;
 impl Draw<'_> {
     /// Adds the steps of an incident of the protocol, if the seed has one.
     pub(super) fn incident(&mut self, servers: &[String]) -> Option<()> {
-        if self.entry.incidents.is_empty() || self.is_restricted() || !self.is(PERCENT) {
+        let is_limited = self.is_restricted() || self.keeps("kinds") || self.keeps("down_max");
+        if self.entry.incidents.is_empty() || is_limited || !self.is(PERCENT) {
             return None;
         }
         let text = self.pick(self.entry.incidents)?.replace("{target}", self.pick(servers)?);
@@ -36,7 +37,8 @@ impl Draw<'_> {
             return None;
         }
         let setting = self.pick(self.entry.settings)?;
-        if self.has_varied_member(setting.name) {
+        let of_system = format!("systems.{}.config.{}", self.system, setting.name);
+        if self.has_varied_member(setting.name) || self.is_overridden(&of_system) {
             return None;
         }
         let text = self.pick(setting.values)?;

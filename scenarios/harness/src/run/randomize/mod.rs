@@ -8,13 +8,15 @@
 //! `recovery.rs` sets the recovery, and turns delays that allow no progress into a fault that ends
 //! before it. `Protocol::exemptions` declares what settings give up; `Violation::exempt_if` marks a
 //! single violation whose cause is a known limit of the real system. `strict.rs` has the seeds
-//! in which neither applies.
+//! in which neither applies. `search.rs` draws less, and `limits.rs` has what a seed must keep.
 
 mod faults;
 mod incidents;
 mod late;
+mod limits;
 mod reactions;
 mod recovery;
+mod search;
 mod steps;
 mod strict;
 mod variant;
@@ -28,7 +30,8 @@ use super::prepared::{Prepared, prepare};
 use super::protocol::Entry;
 use crate::check::Scenario;
 use crate::document::Problem;
-use crate::file::{ChaosFile, ChaosTimes};
+use crate::file::{ChaosFile, ChaosTimes, Search};
+pub(super) use search::SearchStart;
 
 /// The number of attempts to draw valid settings. Some exclude each other.
 const ATTEMPTS: u32 = 1_000;
@@ -71,14 +74,10 @@ pub(crate) fn randomized_without_variants(
     mutant: Option<&str>,
     seed: u64,
 ) -> Result<Randomized, Problem> {
-    if scenario.file.chaos.is_none() {
-        let what = format!("`{}` has no random faults", scenario.name());
-        let hint = "`--randomize` requires a scenario with `chaos`, such as `raft-chaos`";
-        return Err(Problem::new(what).hint(hint.to_owned()));
-    }
+    scenario.check_random_faults("--randomize")?;
     let own = prepare(scenario, system, mutant)?;
     let Some(entry) = scenario.registry.find(own.protocol) else { unreachable!("it was prepared") };
-    let request = Request { scenario, own: &own, entry, mutant, seed };
+    let request = Request { scenario, own: &own, entry, mutant, seed, scope: Scope::Settings };
     // The file can exclude the strict conditions, for example by a setting that is not drawn.
     let mut conditions = strict::of_seed(scenario, entry, seed).into_iter();
     let strictly = conditions.find_map(|strict| draw(request, Some(strict)).ok());
@@ -94,66 +93,57 @@ struct Request<'s> {
     entry: &'s Entry,
     mutant: Option<&'s str>,
     seed: u64,
+    scope: Scope,
+}
+
+/// How much a seed draws. Each includes the earlier ones.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Scope {
+    Aimed,
+    Wide,
+    /// `--randomize`.
+    Settings,
 }
 
 fn draw(request: Request<'_>, strict: Option<&'static Strict>) -> Result<Randomized, Problem> {
-    let Request { scenario, own, entry, mutant, seed } = request;
-    let system = own.system.as_str();
+    let Request { scenario, own, entry, seed, scope, .. } = request;
     let mut rng = Rng::new(seed, RngPurpose::Settings, 0);
     let is_restricted = strict.is_some_and(|strict| strict.faults.is_some());
-    let varied = if is_restricted { None } else { variant::draw(scenario, own, &mut rng) };
+    let has_variants = scope == Scope::Settings && !is_restricted;
+    let varied = if has_variants { variant::draw(scenario, own, &mut rng) } else { None };
     let varied = varied.unwrap_or_else(|| variant::Varied {
         scenario: scenario.clone().without_unused_variants(None),
+        times: own.chaos_times.expect("the scenario has random faults"),
         changes: Vec::new(),
     });
     let scenario = &varied.scenario;
     let chaos = scenario.file.chaos.as_ref().expect("only variants with random faults are drawn");
+    let commands = strict.and_then(|strict| strict.commands).unwrap_or(entry.commands);
     let mut draw = Draw {
         scenario,
         chaos,
-        times: chaos.times(scenario.file.duration),
-        system: scenario.system(system)?,
+        times: varied.times,
+        system: scenario.system(&own.system)?,
         entry,
+        scope,
         strict,
-        survives: strict.and_then(|strict| strict.faults).unwrap_or(entry.survives),
-        commands: strict.and_then(|strict| strict.commands).unwrap_or(entry.commands),
+        overridden: limits::overridden(scenario, entry),
+        survives: Vec::new(),
+        commands: if scope == Scope::Aimed { &[] } else { commands },
         rng,
         changes: Vec::new(),
         clients: Vec::new(),
         steps: Vec::new(),
         kinds: Vec::new(),
+        has_reserved_crashes: false,
     };
-    let mut attempt = || {
-        draw.all();
-        // The protocol can tell its recovery time only from settings that it has read.
-        let drawn = scenario.clone().with_values(&draw.changes)?;
-        let preliminary = prepare(&drawn, system, mutant)?;
-        // Fewer servers can leave a command without its node.
-        if let Some(warning) = preliminary.warnings.get(own.warnings.len()) {
-            return Err(warning.clone());
-        }
-        let no_progress = draw.recovery(&drawn, &preliminary);
-        draw.check_slowness()?;
-        let changes = std::mem::take(&mut draw.changes);
-        let scenario = scenario.clone().with_values(&changes)?;
-        let mut prepared = prepare(&scenario, system, mutant)?;
-        prepared.no_progress = no_progress;
-        // They describe the settings of the file.
-        prepared.incident = Incident::default();
-        if let Some(strict) = strict {
-            prepared.exemptions.retain(|exempt| !strict.promises.contains(&exempt.invariant));
-            if !prepared.exemptions.is_empty() || no_progress.is_some() {
-                return Err(Problem::new("these settings do not promise everything"));
-            }
-        }
-        prepared.strict = strict;
-        prepared.expectation =
-            prepared.expectation.with_random_settings(&prepared.exemptions, strict);
-        let changes = varied.changes.iter().cloned().chain(changes).collect();
-        Ok(Randomized { scenario, prepared, changes })
-    };
+    draw.survives = draw.allowed_kinds();
+    draw.check_overrides()?;
+    let mut attempt = || draw.attempt(request);
     let attempts = if strict.is_some() { STRICT_ATTEMPTS } else { ATTEMPTS };
-    (1..attempts).find_map(|_| attempt().ok()).map_or_else(attempt, Ok)
+    let mut drawn = (1..attempts).find_map(|_| attempt().ok()).map_or_else(attempt, Ok)?;
+    drawn.changes.splice(..0, varied.changes);
+    Ok(drawn)
 }
 
 struct Draw<'s> {
@@ -162,9 +152,12 @@ struct Draw<'s> {
     times: ChaosTimes,
     system: usize,
     entry: &'s Entry,
+    scope: Scope,
     strict: Option<&'static Strict>,
+    /// The paths that `--set` has changed.
+    overridden: Vec<String>,
     /// The kinds of faults and the commands that the seed may draw.
-    survives: &'static [&'static str],
+    survives: Vec<&'static str>,
     commands: &'static [&'static str],
     rng: Rng,
     changes: Vec<(String, Value)>,
@@ -173,24 +166,75 @@ struct Draw<'s> {
     steps: Vec<Value>,
     /// The kinds of faults in these steps. Exemptions depend on them.
     kinds: Vec<&'static str>,
+    /// True if these steps use one node of `down_max`.
+    has_reserved_crashes: bool,
 }
 
 impl<'s> Draw<'s> {
+    /// Draws a scenario, which may be invalid.
+    fn attempt(&mut self, request: Request<'_>) -> Result<Randomized, Problem> {
+        let own = request.own;
+        self.all();
+        let mut scenario = self.scenario.clone().with_values(&self.changes)?;
+        let mut prepared = prepare(&scenario, &own.system, request.mutant)?;
+        // Fewer servers can leave a command without its node.
+        if let Some(warning) = prepared.warnings.get(own.warnings.len()) {
+            return Err(warning.clone());
+        }
+        match self.scope {
+            Scope::Aimed => prepared.exemptions.clear(),
+            Scope::Wide => {
+                // What the settings of the file give up is for the file to accept.
+                let is_own = |name| own.exemptions.iter().any(|it| it.invariant == name);
+                prepared.exemptions.retain(|exempt| !is_own(exempt.invariant));
+                prepared.expectation =
+                    prepared.expectation.beyond_the_file(&prepared.exemptions, None);
+            }
+            Scope::Settings => {
+                // The protocol can tell its recovery time only from settings that it has read.
+                let no_progress = self.recovery(&scenario, &prepared);
+                self.check_slowness()?;
+                scenario = self.scenario.clone().with_values(&self.changes)?;
+                prepared = prepare(&scenario, &own.system, request.mutant)?;
+                prepared.no_progress = no_progress;
+                self.apply_strictness(&mut prepared)?;
+                prepared.expectation =
+                    prepared.expectation.with_random_settings(&prepared.exemptions, self.strict);
+            }
+        }
+        if self.scope != Scope::Aimed {
+            // It describes the workload and the settings of the file.
+            prepared.incident = Incident::default();
+        }
+        Ok(Randomized { scenario, prepared, changes: std::mem::take(&mut self.changes) })
+    }
+
     /// Draws everything but the recovery.
     fn all(&mut self) {
         self.changes.clear();
-        // A longer recovery must not move the faults.
-        if self.chaos.scales_with_duration() {
-            self.change("chaos.from", json!(self.times.from));
-            self.change("chaos.until", json!(self.times.until));
+        self.has_reserved_crashes = false;
+        if self.chaos.search != Search::Plain {
+            self.force("chaos.search", json!(Search::Plain));
         }
-        self.settings();
+        let has_settings = self.scope == Scope::Settings;
+        // A longer recovery must not move the faults.
+        if has_settings && self.chaos.scales_with_duration() {
+            self.force("chaos.from", json!(self.times.from));
+            self.force("chaos.until", json!(self.times.until));
+        }
+        if has_settings {
+            self.settings();
+        }
         let (servers, clients) = self.nodes();
         self.clients = clients;
-        self.delay("network.delay", DELAYS);
-        self.delay("disk.sync", SYNCS);
-        self.workload();
-        self.commands(&servers);
+        if has_settings {
+            self.delay("network.delay", DELAYS);
+            self.delay("disk.sync", SYNCS);
+        }
+        if self.scope != Scope::Aimed {
+            self.workload();
+            self.commands(&servers);
+        }
         if !self.is_calm() {
             self.aimed_faults(&servers);
             self.reactions(&servers);
@@ -208,7 +252,7 @@ impl<'s> Draw<'s> {
             self.change("steps", Value::Array(drawn));
         } else if !drawn.is_empty() {
             let own = self.scenario.value()["steps"].as_array().into_iter().flatten().cloned();
-            self.change("steps", own.chain(drawn).collect());
+            self.force("steps", own.chain(drawn).collect());
         }
         self.fix_fields();
     }
@@ -231,7 +275,16 @@ impl<'s> Draw<'s> {
         values.get(usize::try_from(self.rng.below(n)).ok()?)
     }
 
+    /// Changes a field, unless `--set` has.
     fn change(&mut self, path: impl Into<String>, value: Value) {
+        let path = path.into();
+        if !self.is_overridden(&path) {
+            self.force(path, value);
+        }
+    }
+
+    /// Changes a field in a way that keeps what a `--set` of it means.
+    fn force(&mut self, path: impl Into<String>, value: Value) {
         let path = path.into();
         self.undo(&path);
         self.changes.push((path, value));
@@ -281,11 +334,13 @@ impl<'s> Draw<'s> {
         for (index, group) in groups.iter().enumerate() {
             let is_server = group["role"]["client"].is_null();
             let mut count = group["count"].as_u64().unwrap_or(0);
-            if count > 0 && self.is(50) {
+            let of_count = format!("{path}.{index}.count");
+            let has_settings = self.scope == Scope::Settings;
+            if has_settings && count > 0 && !self.is_overridden(&of_count) && self.is(50) {
                 count = self.rng.between(1, if is_server { 7 } else { 4 });
-                self.change(format!("{path}.{index}.count"), json!(count));
+                self.change(of_count, json!(count));
             }
-            if is_server {
+            if has_settings && is_server {
                 self.own_setting(group, &format!("{path}.{index}"));
             }
             let names = if is_server { &mut servers } else { &mut clients };

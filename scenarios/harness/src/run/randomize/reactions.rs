@@ -3,6 +3,8 @@
 //! An election or a recovery takes a small part of a run, so faults at random times rarely hit it.
 //! Here each name of a fact is as likely to be selected, however rarely it occurs.
 
+use std::ops::Range;
+
 use serde_json::{Value, json};
 use sim_engine::{Duration, Selector};
 
@@ -44,6 +46,10 @@ const REACTIONS: [Reaction; 10] = [
 ];
 
 impl Reaction {
+    const fn takes_down(self) -> bool {
+        matches!(self, Self::Crash | Self::CrashInStep | Self::Blackout)
+    }
+
     /// The kinds of random faults that it amounts to.
     const fn kinds(self) -> &'static [&'static str] {
         match self {
@@ -65,28 +71,53 @@ impl Draw<'_> {
             return;
         }
         let count = self.rng.between(1, 3);
+        let is_limited = self.is_down_limited(servers);
+        let mut possible = REACTIONS.to_vec();
+        possible.retain(|reaction| match reaction {
+            Reaction::Blackout if is_limited => false,
+            _ if !self.keeps("kinds") => true,
+            Reaction::Command => !self.commands.is_empty(),
+            _ => reaction.kinds().iter().all(|kind| self.survives.contains(kind)),
+        });
         let mut reactions: Vec<Reaction> =
-            (0..count).filter_map(|_| self.pick(&REACTIONS).copied()).collect();
+            (0..count).filter_map(|_| self.pick(&possible).copied()).collect();
         reactions.retain(|reaction| self.may_inject(reaction.kinds()));
-        for _ in 0..self.rng.between(3, TRIGGERS_MAX) {
-            if let Some(reaction) = self.pick(&reactions) {
-                let steps = self.reaction(*reaction, servers);
-                self.steps.extend(steps.unwrap_or_default());
-            }
+        if reactions.iter().any(|it| it.takes_down()) && !self.reserve_crashes(servers) {
+            reactions.retain(|reaction| !reaction.takes_down());
+        }
+        let whole = self.times.from.as_nanos()..self.times.until.as_nanos();
+        let triggers = self.rng.between(3, TRIGGERS_MAX);
+        let share = (whole.end - whole.start) / triggers;
+        for begin in (0..triggers).map(|n| whole.start + n * share) {
+            let Some(&reaction) = self.pick(&reactions) else { return };
+            let is_alone = is_limited && reaction.takes_down();
+            let period = if is_alone { begin..begin + share } else { whole.clone() };
+            let steps = self.reaction(reaction, period, is_alone, servers);
+            self.steps.extend(steps.unwrap_or_default());
         }
     }
 
-    /// The steps of one reaction. It ends before the recovery begins.
-    fn reaction(&mut self, reaction: Reaction, servers: &[String]) -> Option<Vec<Value>> {
+    /// The steps of one reaction, within a period in nanoseconds. If it `is_alone`, it affects one
+    /// node, once.
+    fn reaction(
+        &mut self,
+        reaction: Reaction,
+        period: Range<u64>,
+        is_alone: bool,
+        servers: &[String],
+    ) -> Option<Vec<Value>> {
         let after = self.reaction_time();
-        let lasts = self.length();
-        let before = self.times.until.as_nanos().checked_sub((after + lasts).as_nanos())?;
-        let from = self.times.from.as_nanos();
+        let mut lasts = self.length();
+        if is_alone {
+            lasts = lasts.min(micros((period.end - period.start) / 2));
+        }
+        let before = period.end.checked_sub((after + lasts).as_nanos())?;
+        let from = period.start;
         let window = before.checked_sub(from)?;
         let armed = micros(from + self.rng.between(0, window * 3 / 4));
         let mut step = json!({
             "when": self.trigger()?, "before": micros(before), "after": after, "may_miss": true,
-            "do": self.action(reaction, servers)?,
+            "do": self.action(reaction, is_alone, servers)?,
         });
         let mut end = None;
         match reaction {
@@ -96,7 +127,7 @@ impl Draw<'_> {
             Reaction::Command => {}
             _ => step["lasts"] = json!(lasts),
         }
-        if end.is_none() && self.is(50) {
+        if end.is_none() && !is_alone && self.is(50) {
             step["repeat"] = json!({ "times": self.rng.between(2, 5) });
         }
         Some([json!({ "at": armed }), step].into_iter().chain(end).collect())
@@ -139,9 +170,10 @@ impl Draw<'_> {
         micros(nanos).max(Duration::micros(1))
     }
 
-    fn action(&mut self, reaction: Reaction, servers: &[String]) -> Option<Value> {
-        let node = if self.is(75) { NODE } else { self.office() };
-        let of = if self.is(50) { "machine" } else { "process" };
+    fn action(&mut self, reaction: Reaction, is_alone: bool, servers: &[String]) -> Option<Value> {
+        let node = if is_alone || self.is(75) { NODE } else { self.office() };
+        let is_machine = self.is(50);
+        let of = self.crash_of(is_machine);
         Some(match reaction {
             Reaction::Crash => json!({ "crash": { "node": node, "of": of } }),
             Reaction::CrashInStep => {

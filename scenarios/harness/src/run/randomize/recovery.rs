@@ -56,7 +56,9 @@ impl Draw<'_> {
         if kinds.into_iter().all(|kind| kind != "slow-disk") {
             all.extend([Delays { sync: own.sync, ..slowest }, own]);
         }
-        all.extend(all.last().map(|last| Delays { message: FAST, ..*last }));
+        if !self.is_overridden("network.delay") {
+            all.extend(all.last().map(|last| Delays { message: FAST, ..*last }));
+        }
         all
     }
 
@@ -81,7 +83,7 @@ impl Draw<'_> {
         let step =
             |fault: Value| json!({ "at": "0s", "lasts": lasts, "may_miss": true, "do": fault });
         let earlier = drawn.value()["steps"].as_array().into_iter().flatten().cloned();
-        self.change("steps", earlier.chain(faults.into_iter().map(step)).collect());
+        self.force("steps", earlier.chain(faults.into_iter().map(step)).collect());
     }
 
     /// Sets the time for liveness properties: at least that of the file.
@@ -95,8 +97,12 @@ impl Draw<'_> {
         // If the protocol does not know its time, half of the seeds get more.
         let is_guess = need == Duration::ZERO && self.is(50);
         let need = if is_guess { rest.times(3) } else { need.min(duration.times(DURATIONS_MAX)) };
-        if let Some(own) = self.chaos.within.filter(|own| *own >= need) {
+        let is_given = self.is_overridden("chaos.within") || self.is_overridden("duration");
+        if let Some(own) = self.chaos.within.filter(|own| is_given || *own >= need) {
             return self.stretch_workloads(drawn, own);
+        }
+        if is_given {
+            return self.force("chaos.within", json!(rest));
         }
         let within = need.max(rest);
         self.change("chaos.within", json!(within));

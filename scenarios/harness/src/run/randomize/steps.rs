@@ -4,7 +4,7 @@
 
 use serde_json::{Value, json};
 
-use super::Draw;
+use super::{Draw, Scope};
 
 /// The kinds of faults that a protocol must survive for aimed faults.
 const AIMED: [&str; 4] = ["cut", "reorder", "kill-process", "crash-in-step"];
@@ -17,6 +17,8 @@ const EFFECTS_MAX: u64 = 256;
 
 /// The optional parts of episodes.
 struct Parts {
+    /// False if the file has no fault of the network.
+    cuts: bool,
     /// The kinds of messages that are held until just before the cut.
     late: Vec<&'static str>,
     /// The followers restart when the cut begins.
@@ -102,6 +104,11 @@ impl Draw<'_> {
         }
     }
 
+    /// A program of a user does not say which of its servers leads.
+    fn lacks_leaders(&self) -> bool {
+        self.entry.name == crate::file::EXTERNAL
+    }
+
     /// A cut around a node and some of the clients. The others go on using the rest.
     pub(super) fn cut_with_clients(&mut self, node: &str) -> Value {
         let mut side = self.clients.clone();
@@ -115,13 +122,18 @@ impl Draw<'_> {
         let (from, until) = self.window();
         let episodes = self.rng.between(3, EPISODES_MAX);
         let length = (until - from) / episodes;
-        if length < 100 || !(self.is(40) && self.may_inject(&AIMED)) {
+        let is_partial = self.keeps("kinds") || self.scope == Scope::Wide;
+        if length < 100 || !(self.is(40) && (is_partial || self.may_inject(&AIMED))) {
             return;
         }
         let mut late = self.entry.messages.to_vec();
-        let percent = if self.is(67) { 25 } else { 0 };
+        let percent = if self.is(67) && self.may_inject(&["reorder"]) { 25 } else { 0 };
         late.retain(|_| self.is(percent));
-        let parts = Parts { late, restarts: self.is(25), crashes: self.is(67) };
+        let restarts =
+            self.is(25) && !self.is_down_limited(servers) && self.may_inject(&["kill-process"]);
+        let crashes =
+            self.is(67) && self.may_inject(&["crash-in-step"]) && self.reserve_crashes(servers);
+        let parts = Parts { cuts: self.may_inject(&["cut"]), late, restarts, crashes };
         for n in 0..episodes {
             let steps = self.episode(from + n * length, length, &parts, servers);
             self.steps.extend(steps);
@@ -138,7 +150,9 @@ impl Draw<'_> {
     ) -> Vec<Value> {
         let released = begin + self.rng.between(1, length * 2 / 5);
         let cut = released + self.rng.between(0, 5);
-        let lasts = self.rng.between(length / 10, length / 2);
+        let longest = if self.keeps("lasts") { self.times.lasts.max.as_millis() } else { length };
+        let longest = longest.max(2);
+        let lasts = self.rng.between(length / 10, length / 2).min(longest);
         let mut steps = Vec::new();
         for kind in &parts.late {
             let count = self.rng.between(1, 3);
@@ -146,7 +160,7 @@ impl Draw<'_> {
             steps.push(step(released, &json!({ "release": { "kind": kind } })));
         }
         let target = match self.pick(servers) {
-            Some(server) if self.is(25) => server,
+            Some(server) if self.is(25) || self.lacks_leaders() => server,
             _ => self.office(),
         };
         steps.push(json!({ "at": millis(cut), "may_miss": true, "bind": { "target": target } }));
@@ -155,7 +169,9 @@ impl Draw<'_> {
         } else {
             json!({ "cut": { "from": servers, "to": "target", "both": self.is(50) } })
         };
-        steps.push(lasting(cut, lasts, &action));
+        if parts.cuts {
+            steps.push(lasting(cut, lasts, &action));
+        }
         if parts.restarts {
             let crash = json!({ "crash": { "node": "followers", "of": "process" } });
             steps.push(lasting(cut, self.rng.between(1, 10), &crash));
@@ -167,7 +183,7 @@ impl Draw<'_> {
         }
         if parts.crashes {
             let healed = cut + lasts;
-            let end = begin + length - 1;
+            let end = (begin + length - 1).min(healed + longest);
             steps.extend(self.crash_in_step().iter().map(|it| lasting(healed, end - healed, it)));
         }
         steps
@@ -180,7 +196,8 @@ impl Draw<'_> {
 
     /// A crash of the target while it handles a kind of message, which can tear its last write.
     fn crash_in_step(&mut self) -> Vec<Value> {
-        let of = if self.is(67) { "process" } else { "machine" };
+        let is_machine = !self.is(67);
+        let of = self.crash_of(is_machine);
         let on = self.pick(self.entry.messages);
         let after = self.effects();
         let crash = json!({ "node": "target", "of": of, "on": on, "after": after });

@@ -8,6 +8,7 @@ use sim_engine::Strict;
 use super::Draw;
 use crate::check::Scenario;
 use crate::document::Problem;
+use crate::run::prepared::Prepared;
 use crate::run::protocol::Entry;
 
 /// One seed of so many is strict.
@@ -60,6 +61,31 @@ impl Draw<'_> {
         let kinds = std::mem::take(&mut self.kinds);
         let are_allowed = kinds.iter().all(|kind| self.survives.contains(kind));
         if self.is_restricted() && !are_allowed {
+            return Err(Problem::new("these settings do not promise everything"));
+        }
+        Ok(())
+    }
+
+    /// Refuses conditions that would undo a `--set`.
+    pub(super) fn check_overrides(&self) -> Result<(), Problem> {
+        let Some(strict) = self.strict else { return Ok(()) };
+        let mut paths: Vec<_> = strict.fields.iter().flat_map(|it| self.paths_of(it.0)).collect();
+        if self.is_restricted() {
+            paths.extend(["steps", "chaos.kinds", "network", "disk"].map(str::to_owned));
+        }
+        paths.extend(self.is_calm().then(|| "chaos.core".to_owned()));
+        if paths.iter().any(|path| self.is_overridden(path)) {
+            return Err(Problem::new("these settings do not promise everything"));
+        }
+        Ok(())
+    }
+
+    /// Withdraws the exemptions of a strict seed. Refuses settings that need one.
+    pub(super) fn apply_strictness(&self, prepared: &mut Prepared) -> Result<(), Problem> {
+        let Some(strict) = self.strict else { return Ok(()) };
+        prepared.strict = Some(strict);
+        prepared.exemptions.retain(|exempt| !strict.promises.contains(&exempt.invariant));
+        if !prepared.exemptions.is_empty() || prepared.no_progress.is_some() {
             return Err(Problem::new("these settings do not promise everything"));
         }
         Ok(())

@@ -10,6 +10,7 @@ use crate::run::prepared::{Prepared, prepare};
 /// The scenario with the fields of a variant.
 pub(super) struct Varied {
     pub(super) scenario: Scenario,
+    pub(super) times: crate::file::ChaosTimes,
     pub(super) changes: Vec<(String, Value)>,
 }
 
@@ -28,12 +29,12 @@ pub(super) fn draw(scenario: &Scenario, own: &Prepared, rng: &mut Rng) -> Option
     let varied = scenario.clone().without_unused_variants(Some(&variant.name));
     let varied = varied.at_variant(&variant.name).ok()?.without_unused_variants(None);
     let prepared = prepare(&varied, &own.system, None).ok()?;
-    let fits = varied.file.chaos.is_some()
-        && !varied.is_slow()
+    let times = prepared.chaos_times?;
+    let fits = !varied.is_slow()
         && prepared.protocol == own.protocol
         && guarantees_as_much(&prepared, own);
     let changes = variant.set.clone().into_iter().collect();
-    fits.then(|| Varied { scenario: scenario.with_fields_of(varied), changes })
+    fits.then(|| Varied { scenario: scenario.with_fields_of(varied), times, changes })
 }
 
 fn guarantees_as_much(variant: &Prepared, own: &Prepared) -> bool {

@@ -129,15 +129,17 @@ pub(crate) fn answer(arguments: &NodeArguments) -> Result<Answer, Problem> {
     }
     // The file does not exist yet, so that a position in it would not help.
     let unplaced = |problem: Problem| Problem::new(problem.what).hint(problem.hint);
-    let scenario_in = |origin: &str| {
-        let scenario =
-            Scenario::parse(origin, &compact(&arguments.scenario())).map_err(unplaced)?;
-        scenario.with_sets(&arguments.run.sets)
-    };
-    let text = compact(scenario_in("scenario.json")?.value());
+    let plain = Scenario::parse("scenario.json", &compact(&arguments.scenario()));
+    let plain = plain.map_err(unplaced)?;
+    if arguments.run.search.is_given() && plain.file.chaos.is_none() {
+        return Err(Problem::new("`--search` needs random faults").hint("add `--chaos`".to_owned()));
+    }
+    let sets = arguments.run.search.after(&arguments.run.sets, &plain)?;
+    let text = compact(plain.with_sets(&sets)?.value());
     let file = arguments.save.clone().unwrap_or_else(|| free_file(&arguments.name(), &text));
     let origin = file.display().to_string();
-    let scenario = scenario_in(&origin)?;
+    // The saved file must repeat the run, also one that draws its settings.
+    let scenario = Scenario::parse(&origin, &text).map_err(unplaced)?;
     prepare(&scenario, EXTERNAL, None).map_err(unplaced)?;
     exports(&arguments.run.exports, arguments.run.format)?;
     let is_saved = arguments.save.is_some() || !arguments.run.no_files;

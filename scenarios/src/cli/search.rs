@@ -1,0 +1,34 @@
+//! `--search`, which stands for a change of `chaos.search`.
+
+use partitura::Scenario;
+use partitura::document::Problem;
+
+#[derive(Clone, Debug, Default, clap::Args)]
+pub(crate) struct SearchArguments {
+    /// How hard to search with the scenario's own settings: plain, aimed or wide
+    #[arg(long, value_name = "LEVEL", hide_possible_values = true)]
+    #[arg(value_parser = ["plain", "aimed", "wide"])]
+    search: Option<String>,
+}
+
+impl SearchArguments {
+    pub(super) const fn is_given(&self) -> bool {
+        self.search.is_some()
+    }
+
+    /// The arguments of `--set`, followed by this change. The scenario must have random faults.
+    pub(super) fn after(
+        &self,
+        sets: &[String],
+        scenario: &Scenario,
+    ) -> Result<Vec<String>, Problem> {
+        let Some(level) = &self.search else { return Ok(sets.to_vec()) };
+        let change = scenario.clone().with_sets(sets)?.search_change(level)?;
+        Ok([sets, &[change]].concat())
+    }
+
+    /// The same for one of many scenarios: a script stays as it is.
+    pub(super) fn where_random(&self, sets: &[String], scenario: &Scenario) -> Vec<String> {
+        self.after(sets, scenario).unwrap_or_else(|_| sets.to_vec())
+    }
+}
