@@ -46,9 +46,10 @@ audited_servers() {
 }
 
 # The release build of tests, with overflow checks. Libraries are not optimized unless Cargo.toml
-# names them: those of the tests would take minutes.
+# names them: those of the tests would take minutes. Tokio is the exception: its tests search.
 optimized() {
     CARGO_PROFILE_RELEASE_OVERFLOW_CHECKS=true cargo --config 'profile.release.package."*".opt-level=0' \
+        --config profile.release.package.tokio.opt-level=1 \
         test --release -p scenarios -p partitura-tokio --features "$test_features" "$@"
 }
 

@@ -137,8 +137,10 @@ fn assert_no_violation(outcome: &Outcome, seed: u64) {
 }
 
 #[test]
-fn crash_interrupts_only_groups_led_by_the_server() {
-    for seed in 0..25 {
+fn sampled_crash_interrupts_only_groups_led_by_the_server() {
+    // `.ci/run thorough` runs the optimized test.
+    let seeds = if cfg!(debug_assertions) { 5 } else { 25 };
+    for seed in 0..seeds {
         let outcome = one_crash(seed, None);
         assert_no_violation(&outcome, seed);
         // The fifth server leads no group.

@@ -120,7 +120,7 @@ fn operations() -> Report {
 }
 
 /// A long run with random events.
-fn storm(seed: u64) -> Report {
+fn storm(seed: u64, steps: u64) -> Report {
     let mut s = Script::new(7, 3);
     let mut state = seed;
     let mut rng = |n: u64| {
@@ -129,7 +129,7 @@ fn storm(seed: u64) -> Report {
         (state >> 33) % n
     };
     let roles = ["leader", "candidate", "follower", "follower"];
-    for n in 0..4_000 {
+    for n in 0..steps {
         let at = ms(n * 2 + rng(2));
         let node = format!("n{}", 1 + rng(7));
         let to = format!("n{}", 1 + rng(7));
@@ -174,7 +174,7 @@ fn storm(seed: u64) -> Report {
             }
         }
     }
-    report("A storm", s.trace(ms(9_000)))
+    report("A storm", s.trace(ms(steps * 2 + 1_000)))
 }
 
 fn all() -> Vec<(&'static str, Report)> {
@@ -184,7 +184,7 @@ fn all() -> Vec<(&'static str, Report)> {
         ("scattered", scattered_partition()),
         ("messages", messages()),
         ("operations", operations()),
-        ("storm", storm(7)),
+        ("storm", storm(7, 4_000)),
         ("empty", report("Nothing happens", Script::new(3, 1).trace(ms(0)))),
         ("no-nodes", report("No nodes", Script::new(0, 0).trace(Instant::ZERO))),
     ]
@@ -269,7 +269,7 @@ fn figures_are_well_formed_small_and_deterministic() {
 #[test]
 fn random_events_have_a_layout() {
     for seed in 0..20 {
-        let layout = lay_out(&storm(seed), Preset::Figure);
+        let layout = lay_out(&storm(seed, 1_000), Preset::Figure);
         assert!(!layout.captions.is_empty(), "{seed}\n{layout}");
     }
 }

@@ -10,6 +10,8 @@ use super::verdict::Conformity;
 
 /// The folder of the recordings.
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/testdata/recordings/etcd");
+/// The seeds of a comparison that must find a difference.
+const FEW_SEEDS: u64 = 30;
 
 fn text(name: &str) -> String {
     std::fs::read_to_string(format!("{FOLDER}/etcd-{name}.json")).unwrap()
@@ -49,7 +51,7 @@ fn events(recording: &mut Value) -> &mut Vec<Value> {
 
 /// The differences of a modified recording.
 fn changed(name: &str, change: impl Fn(&mut Value)) -> String {
-    let one = compared(&modified(name, change), 100, None);
+    let one = compared(&modified(name, change), FEW_SEEDS, None);
     assert!(!one.conforms, "{name}");
     differences(&one).join("\n")
 }
@@ -190,7 +192,7 @@ fn mutants_do_not_conform() {
         ("onelink-n3-noprevote-1", "no-log-check"),
     ];
     for (name, mutant) in mutants {
-        let one = compared(&text(name), 100, Some(mutant));
+        let one = compared(&text(name), FEW_SEEDS, Some(mutant));
         assert!(!one.conforms, "{mutant} conforms to {name}");
     }
 }

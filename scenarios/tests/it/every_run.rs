@@ -10,7 +10,7 @@ use reports::Report;
 use reports::figure::{Figure, Options, render};
 use scenarios::{Prepared, Scenario, prepare};
 
-use crate::selection::{only, scenarios};
+use crate::selection::{only, scenarios, stride};
 use crate::{
     catalog, course_figures, figures, lang, lesson_results, lessons, meanings, measurements,
 };
@@ -63,10 +63,13 @@ fn check(scenario: &'static Scenario, system: &str) -> Checked {
     Checked { failures, has_violation }
 }
 
+/// Only the variants without a figure of their own are sampled.
 #[test]
-fn every_run_of_the_catalog_passes_its_checks() {
+fn sampled_every_run_of_the_catalog_passes_its_checks() {
+    let (shown, test_cases): (Vec<&Scenario>, Vec<&Scenario>) =
+        scenarios().iter().partition(|it| it.variant.is_none() || it.file.has_figure());
     let mut runs = Vec::new();
-    for scenario in scenarios() {
+    for scenario in shown.into_iter().chain(test_cases.into_iter().step_by(stride(5))) {
         runs.extend(scenario.systems().into_iter().map(|system| (scenario, system)));
     }
     let numbers = 0..u64::try_from(runs.len()).unwrap();

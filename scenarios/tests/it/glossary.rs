@@ -1,6 +1,7 @@
 //! `list` and `explain` find a lesson by the words of textbooks, manuals and interview notes.
 
 use crate::folder::Folder;
+use crate::selection::sample;
 
 /// Searches, each with a lesson that must be among the first three.
 const SEARCHES: &[(&str, &str)] = &[
@@ -41,9 +42,9 @@ const SEARCHES: &[(&str, &str)] = &[
 ];
 
 #[test]
-fn a_term_finds_its_lesson_among_the_first_three() {
+fn sampled_a_term_finds_its_lesson_among_the_first_three() {
     let folder = Folder::new("glossary-list");
-    for (words, lesson) in SEARCHES {
+    for (words, lesson) in SEARCHES.iter().step_by(sample(5, 1)) {
         let (code, out, notes) = folder.texts(&format!("list {words}"));
         let mut first = out.lines().take(3).filter_map(|line| line.split_whitespace().next());
         assert!(code == 0 && first.any(|name| name == *lesson), "{words}: {out}{notes}");

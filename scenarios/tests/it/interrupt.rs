@@ -21,9 +21,11 @@ fn handles_interrupt(process: u32) -> bool {
     u64::from_str_radix(caught.trim(), 16).unwrap() & INTERRUPT != 0
 }
 
+/// The user time of a process and of its ended children, which do the work of `verify`.
 fn ticks(process: u32) -> u64 {
     let fields = std::fs::read_to_string(format!("/proc/{process}/stat")).unwrap();
-    fields.split(' ').nth(13).unwrap().parse().unwrap()
+    let field = |index| fields.split(' ').nth(index).unwrap().parse::<u64>().unwrap();
+    field(13) + field(15)
 }
 
 /// Interrupts a command that would not end. Returns its exit code and its output.

@@ -1,15 +1,15 @@
 //! Randomly changed scenario files never cause a panic.
 
 use crate::mutation::{Answer, answer, file};
-
-/// The number of files; the example `mutate_files` tries more.
-const FILES: u64 = 3_000;
+use crate::selection::sample;
 
 #[test]
-fn changed_file_does_not_cause_a_panic() {
+fn sampled_changed_file_does_not_cause_a_panic() {
+    // The example `mutate_files` tries more.
+    let files: u64 = sample(1_000, 3_000);
     let mut usable = 0;
     let mut refused = std::collections::BTreeSet::new();
-    for number in 0..FILES {
+    for number in 0..files {
         match answer(&file(number)) {
             Answer::Usable => usable += 1,
             Answer::Refused(words) => {
@@ -18,9 +18,9 @@ fn changed_file_does_not_cause_a_panic() {
             Answer::Panicked => panic!("`mutate_files {number}..{}` panics", number + 1),
         }
     }
-    assert!(usable > FILES / 30, "many changes are valid: {usable}");
+    assert!(usable > files / 30, "many changes are valid: {usable}");
     let kinds = u64::try_from(refused.len()).unwrap();
-    assert!(kinds > FILES / 6, "there are many kinds of problems: {kinds}");
+    assert!(kinds > files / 6, "there are many kinds of problems: {kinds}");
 }
 
 #[test]

@@ -35,7 +35,8 @@ const UNKNOWN_COMMANDS: [(&str, &str); 3] =
 type Names = BTreeSet<String>;
 
 #[test]
-fn random_settings_produce_everything_that_has_no_reason() {
+#[ignore = "slow; `.ci/run thorough` runs it"]
+fn sampled_random_settings_produce_everything_that_has_no_reason() {
     let schema: Value = scenarios::schema().parse().unwrap();
     let mut failures = Vec::new();
     for (family, protocols) in FAMILIES {

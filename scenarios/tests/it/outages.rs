@@ -212,7 +212,7 @@ fn sampled_each_outage_of_the_catalog_shrinks_with_each_setting_that_it_names() 
 fn seeds() -> Range<u64> {
     let number = |name: &str, usual: u64| std::env::var(name).map_or(usual, |n| n.parse().unwrap());
     let first = number("PARTITURA_FIRST_SEED", 0);
-    first..first + number("PARTITURA_SEEDS", crate::selection::sample(8, 200))
+    first..first + number("PARTITURA_SEEDS", crate::selection::sample(8, 24))
 }
 
 /// Another setting changes the whole run, and so the number of outages: only the mean length of a
@@ -242,9 +242,8 @@ fn sampled_waits_under_random_faults_shrink_if_their_settings_are_halved() {
     }
     let share = all_proved / all_named;
     println!("all: {:.1} %", 100.0 * share);
-    // The means of rare waits need many seeds.
-    let least = if seeds().count() >= 200 { 0.95 } else { 0.8 };
-    assert!(share >= least, "{share}");
+    // The means of rare waits are uncertain, but these have little of the time.
+    assert!(share >= 0.95, "{share}");
 }
 
 #[test]

@@ -8,7 +8,7 @@ use reports::{Report, proof};
 use scenarios::{Lang, Scenario, Translations, prepare};
 use sim_engine::{EventKind, Meaning};
 
-use crate::selection::is_protocol_selected;
+use crate::selection::{is_protocol_selected, stride};
 
 /// Twenty steps, and faults with their ends.
 pub(crate) const ROWS_MAX: usize = 45;
@@ -62,9 +62,9 @@ fn defects(report: &Report, invariant: &str) -> Vec<String> {
 }
 
 #[test]
-fn the_stored_failure_of_each_mutant_has_rows() {
+fn sampled_the_stored_failure_of_each_mutant_has_rows() {
     let mut wrong = Vec::new();
-    for line in include_str!("../mutant-seeds.txt").lines() {
+    for line in include_str!("../mutant-seeds.txt").lines().step_by(stride(5)) {
         let [protocol, mutant, invariant, scenario, system, seed] =
             line.split(' ').collect::<Vec<_>>().try_into().unwrap();
         if is_protocol_selected(protocol) {

@@ -9,7 +9,7 @@ use scenarios::{Problem, Scenario, concrete, prepare, randomized, run};
 use serde_json::Value;
 use sim_engine::{Digest, Recording};
 
-use crate::selection::{is_protocol_selected, protocols};
+use crate::selection::{is_protocol_selected, protocols, sample};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
@@ -75,12 +75,12 @@ fn an_option_in_its_own_unit_survives_a_later_change() {
 }
 
 #[test]
-fn a_run_with_random_settings_repeats_from_its_file() {
+fn sampled_a_run_with_random_settings_repeats_from_its_file() {
     for judged in JUDGED.iter().filter(|judged| is_protocol_selected(judged.protocol)) {
         // Options can follow the name.
         let scenario = Scenario::load(judged.scenario.split(' ').next().unwrap()).unwrap();
         for system in scenario.systems() {
-            for seed in 0..12 {
+            for seed in 0..sample(3, 12) {
                 let drawn = randomized(&scenario, system, None, seed).unwrap();
                 let text = concrete(&drawn.scenario, &drawn.prepared, seed).unwrap().to_string();
                 let written = Scenario::parse("written.json", &text);

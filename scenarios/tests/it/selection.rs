@@ -39,6 +39,11 @@ pub(crate) fn sample<T>(usual: T, thorough: T) -> T {
     if std::env::var("PARTITURA_THOROUGH").is_ok() { thorough } else { usual }
 }
 
+/// The step through the cases of a sampled test. A thorough or a restricted test omits none.
+pub(crate) fn stride(usual: usize) -> usize {
+    sample(if only().is_some() { 1 } else { usual }, 1)
+}
+
 /// The selected protocols.
 pub(crate) fn protocols() -> impl Iterator<Item = &'static Entry> {
     // The catalog starts no programs; `node.rs` tests the protocol that does.

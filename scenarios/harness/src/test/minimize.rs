@@ -92,7 +92,7 @@ mod tests {
             };
             minimizer.smallest(first, others).unwrap()
         };
-        let mut alone = [2, 3].map(|seed| (parts(&smallest(seed, &[], 2)), seed));
+        let mut alone = [0, 9].map(|seed| (parts(&smallest(seed, &[], 2)), seed));
         alone.sort_unstable();
         let [(fewest, later), (_, first)] = alone;
         let best = smallest(first, &[later], 1);

@@ -44,7 +44,7 @@ fn failure_is_saved_with_its_figure_and_replayed() {
 
 #[test]
 fn file_that_judges_nothing_is_undecided_until_it_is_accepted() {
-    let test = votes("accepted").mutant("vote-not-durable");
+    let test = votes("accepted").seeds(3..4).mutant("vote-not-durable");
     let Err(TestError::Failed { failures, .. }) = test.run() else { panic!("no failure") };
     failures[1..].iter().for_each(|other| std::fs::remove_file(other).unwrap());
     let registry = fake::registry();
@@ -63,7 +63,8 @@ fn file_that_judges_nothing_is_undecided_until_it_is_accepted() {
 
 #[test]
 fn violation_is_reported_if_its_file_cannot_be_written() {
-    let test = votes("unwritable").mutant("vote-not-durable").out("Cargo.toml/failures");
+    let test =
+        votes("unwritable").seeds(3..4).mutant("vote-not-durable").out("Cargo.toml/failures");
     let Err(TestError::Failed { unmet, failures, .. }) = test.run() else { panic!("no failure") };
     assert!(unmet[0].contains("first in seed 3") && failures.is_empty(), "{unmet:?}");
     assert!(unmet.last().unwrap().starts_with("no failure file: cannot write"), "{unmet:?}");

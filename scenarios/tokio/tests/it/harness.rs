@@ -179,6 +179,11 @@ fn a_check_after_the_faults_waits_for_the_clients_to_stop() {
     assert!(error.contains("`servers-agree` is violated"), "{error}");
     // The minimized failure has the true cause, so the correct servers pass it.
     converging(true).regressions(folder()).unwrap();
+}
+
+#[test]
+#[ignore = "slow; `.ci/run thorough` runs it"]
+fn sampled_a_check_after_the_faults_also_fails_with_random_settings() {
     for seed in 0..4 {
         let error = failure(converging(false).randomize().seeds(seed..seed + 1).run());
         assert!(error.contains("`servers-agree`"), "{error}");
