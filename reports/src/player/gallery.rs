@@ -95,8 +95,10 @@ pub fn figure_in_text(exhibit: &Exhibit, description: &str) -> String {
     } else {
         players(exhibit)
     };
+    let hint = translated("Scroll sideways for the rest of the figure");
     format!(
-        "<figure>\n<figcaption><b>{title}</b>\n<span>{players}</span></figcaption>\n\
+        "<figure>\n<figcaption><b>{title}</b>\n<span>{players}</span>\n\
+         <small>{hint} →</small></figcaption>\n\
          <div class=\"wide\"><a href=\"{picture}\">\
          <img src=\"{picture}\" alt=\"{description}\"></a></div>\n</figure>\n"
     )

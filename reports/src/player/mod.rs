@@ -24,7 +24,7 @@ pub use {
     gallery::{figure_in_text, player_path},
     page::page,
     questions::asked,
-    shared::{Link, Place, course_player, gallery_player},
+    shared::{Link, Place, course_player, figure_and_player, gallery_player},
     site::{Chapter, GalleryEntry, Lesson, Site, gallery_files},
     sweep::html::prose,
 };

@@ -3,9 +3,9 @@
 use std::fmt::Write;
 
 use super::page::{common_style, escaped, page_with_style, translated};
-use super::{EVENTS_MAX, STYLE, data_elements, packed, run_data, script};
-use crate::figure;
-use crate::preset::Preset;
+use super::{STYLE, data_elements, packed, run_data, script};
+use crate::figure::{self, Drawing};
+use crate::preset::{Options, Preset, Theme};
 use crate::report::Report;
 use crate::story::Story;
 
@@ -16,10 +16,12 @@ const HIDE_TITLE: &str = "document.documentElement.dataset.headline = document.t
                           if (/[#&]question=/.test(location.hash)) document.title = '…';";
 /// A longer run keeps the events nearest to its story: long runs would be most of a gallery.
 const RUN_BYTES_MAX: usize = 70_000;
+/// More events rarely fit into these bytes, and packing them in vain takes long.
+const EVENTS_MAX: usize = 5_000;
 /// A run keeps this many events, whatever their size.
 const EVENTS_MIN: usize = 500;
 /// Higher levels take much longer and gain little.
-const COMPRESSION_LEVEL: u8 = 6;
+const COMPRESSION_LEVEL: u8 = 5;
 
 /// The paths and texts of the files that all players load.
 pub(super) fn files() -> [(String, String); 2] {
@@ -85,8 +87,24 @@ pub fn gallery_player(report: &Report) -> String {
 
 /// The same player with the links of its place.
 pub fn course_player(report: &Report, place: &Place) -> String {
+    let figure = figure::side_by_side(&[report], Preset::Figure, &[]).concat();
+    let story = Story::of(report);
+    player_page(report, place, &small_run(report, &story, &figure))
+}
+
+/// The figure of a run as SVG, and its [`course_player`]. They share one layout if they can.
+pub fn figure_and_player(report: &Report, place: &Place) -> (String, String) {
+    let drawing = if report.preset == Preset::Figure { Drawing::of(report) } else { None };
+    let Some(Drawing { file, in_player, story }) = drawing else {
+        let options = Options::on(report.preset).in_theme(Theme::Auto);
+        return (figure::render(report, &options).svg, course_player(report, place));
+    };
+    (file, player_page(report, place, &small_run(report, &story, &in_player)))
+}
+
+fn player_page(report: &Report, place: &Place, packed_run: &str) -> String {
     let links = place.html();
-    let data = data_elements(report, &small_run(report));
+    let data = data_elements(report, packed_run);
     let notice = translated("This page needs the other files of its gallery.");
     let body = format!(
         "<script>{HIDE_TITLE}</script>\n\
@@ -98,12 +116,10 @@ pub fn course_player(report: &Report, place: &Place) -> String {
 }
 
 /// The packed run, with as many events as fit.
-fn small_run(report: &Report) -> String {
-    let figure = figure::side_by_side(&[report], Preset::Figure, &[]).concat();
-    let story = Story::of(report);
+fn small_run(report: &Report, story: &Story, figure: &str) -> String {
     let mut events_max = EVENTS_MAX;
     loop {
-        let run = run_data(report, &story, &figure, events_max);
+        let run = run_data(report, story, figure, events_max);
         let events = run.events.count().min(events_max);
         let text = packed(&serde_json::to_string(&[run]).unwrap_or_default(), COMPRESSION_LEVEL);
         if text.len() <= RUN_BYTES_MAX || events <= EVENTS_MIN {

@@ -100,7 +100,8 @@ impl Page {
 
 #[test]
 fn links_lead_to_files_and_headings() {
-    let pages = all_pages();
+    let mut pages = all_pages();
+    pages.extend(pages_in("docs/course/zh"));
     let mut broken = Vec::new();
     for page in &pages {
         for link in page.links() {

@@ -49,9 +49,10 @@ fn a_page_keeps_its_formulas_and_its_links_to_files_and_steps() {
     assert_eq!(code, 0, "{notes}");
     assert!(notes.contains("`absent.pdf` is left out"), "{notes}");
     assert!(notes.contains("`answers.md` is left out"), "{notes}");
-    assert_eq!(folder.names("site/files"), ["handout-1.pdf"]);
+    assert_eq!(folder.names("site/files"), ["1"]);
+    assert_eq!(folder.names("site/files/1"), ["handout.pdf"]);
     let week = page(&folder, "week.html");
-    for part in ["⌊", "files/handout-1.pdf#page=2", "raft/report.html#step=3", "and more"] {
+    for part in ["⌊", "files/1/handout.pdf#page=2", "raft/report.html#step=3", "and more"] {
         assert!(week.contains(part), "{part}: {week}");
     }
     assert_eq!(week.matches("<figure>").count(), 1, "{week}");

@@ -30,6 +30,7 @@ const TOPICS: &[&str] = topics![
     "kafka",
     "levels",
     "errors",
+    "basics",
 ];
 
 /// Words that name a protocol, each with the name of that protocol.

@@ -14,9 +14,9 @@ use crate::cli::folder;
 /// The kinds of pictures that browsers show.
 const PICTURES: [&str; 6] = ["svg", "png", "jpg", "jpeg", "gif", "webp"];
 /// The other kinds of files that a link publishes. A link to any file could publish a private one.
-const DOCUMENTS: [&str; 18] = [
+const DOCUMENTS: [&str; 21] = [
     "pdf", "pptx", "docx", "xlsx", "odp", "odt", "ods", "zip", "txt", "csv", "json", "tex", "tla",
-    "c", "go", "java", "py", "rs",
+    "c", "cpp", "h", "go", "ipynb", "java", "py", "rs",
 ];
 const FILE_BYTES_MAX: u64 = 20_000_000;
 /// The one figure of the course whose file is not named after its lesson.
@@ -170,7 +170,8 @@ impl Addresses {
             Problem::new(format!("cannot show `{}`: {why}", file.display())).hint(hint.to_owned())
         };
         let kind = kind_of(&file, &PICTURES).ok_or_else(|| refused("it is no picture"))?;
-        self.copy(&file, "picture", kind).map(Target::Address).map_err(|why| refused(&why))
+        let address = format!("picture-{}.{kind}", self.copied.len() + 1);
+        self.copy(&file, address).map(Target::Address).map_err(|why| refused(&why))
     }
 
     fn copy_document(&mut self, file: &Path) -> Result<String, String> {
@@ -178,21 +179,23 @@ impl Addresses {
             let kinds = DOCUMENTS.join(", ");
             return Err(format!("it is no selected page or lesson, picture or document ({kinds})"));
         };
-        self.copy(file, &format!("files/{}", page_name(&file.to_string_lossy())), kind)
+        // Source code needs its file name, which a file of another folder can have too.
+        let stem = file.file_stem().unwrap_or_default().to_string_lossy();
+        let stem = stem.replace(|letter: char| !letter.is_alphanumeric() && letter != '_', "-");
+        let address = format!("files/{}/{stem}.{kind}", self.copied.len() + 1);
+        self.copy(file, address)
     }
 
     /// Copies a user's file into the site. Returns its address, or why it cannot be copied.
-    fn copy(&mut self, file: &Path, name: &str, kind: &str) -> Result<String, String> {
-        if let Some(address) = self.copied.get(file) {
-            return Ok(address.clone());
+    fn copy(&mut self, file: &Path, address: String) -> Result<String, String> {
+        if let Some(earlier) = self.copied.get(file) {
+            return Ok(earlier.clone());
         }
         let about = std::fs::metadata(file).map_err(|error| error.to_string())?;
         if !about.is_file() || about.len() > FILE_BYTES_MAX {
             return Err(format!("it must be a file of at most {FILE_BYTES_MAX} bytes"));
         }
         let content = std::fs::read(file).map_err(|error| error.to_string())?;
-        // Files of different folders can have the same name.
-        let address = format!("{name}-{}.{kind}", self.copied.len() + 1);
         self.copies.insert(address.clone(), content);
         self.copied.insert(file.to_owned(), address.clone());
         Ok(address)

@@ -18,7 +18,7 @@ use crate::cli::chart_figure::Charted;
 use crate::cli::commands::run::report_of;
 use crate::cli::engine::Location;
 use crate::cli::files::Files;
-use crate::cli::{advice, captions, charts, command, engine, output, progress, proved_waits};
+use crate::cli::{advice, captions, charts, command, engine, progress, proved_waits};
 use crate::compare::compared;
 use crate::lang::Translations;
 use crate::scenario::{Randomized, Scenario};
@@ -87,10 +87,7 @@ fn lesson(
         reports.push(report);
         systems.push(Randomized { scenario: scenario.clone(), prepared, changes: Vec::new() });
     }
-    let pictures = pictures(scenario, &systems, &reports)?;
-    for (path, content) in pictures.iter() {
-        built.files.add(Path::new(&name).join(path), content);
-    }
+    let mut figures = Vec::new();
     let mut questions = Vec::new();
     for report in &reports {
         let path = player::player_path(&name, &report.system);
@@ -98,7 +95,13 @@ fn lesson(
             questions.push(Link { path: format!("{path}#question={number}"), title });
         }
         let place = Place { twin: twin.map(|root| root.join(&path)), ..place.clone() };
-        built.files.add(path, player::course_player(report, &place));
+        let (figure, page) = player::figure_and_player(report, &place);
+        figures.push(figure);
+        built.files.add(path, page);
+    }
+    let pictures = pictures(scenario, &systems, &reports, figures)?;
+    for (path, content) in pictures.iter() {
+        built.files.add(Path::new(&name).join(path), content);
     }
     let picture = pictures.first("svg").map(|path| path.display().to_string()).unwrap_or_default();
     let is_met = reports.iter().all(Report::is_met);
@@ -137,6 +140,7 @@ fn pictures(
     scenario: &Scenario,
     systems: &[Randomized],
     reports: &[Report],
+    figures: Vec<String>,
 ) -> Result<Files, Problem> {
     let mut files = Files::default();
     let charted = Charted::of(scenario, reports)?;
@@ -155,8 +159,8 @@ fn pictures(
         }
     }
     if charted.is_none() {
-        for report in reports {
-            files.add(format!("{}/figure.svg", report.system), output::figure(report));
+        for (report, figure) in reports.iter().zip(figures) {
+            files.add(format!("{}/figure.svg", report.system), figure);
         }
     }
     Ok(files)

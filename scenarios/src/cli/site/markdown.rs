@@ -1,28 +1,22 @@
-//! Converts the text of a page to HTML. HTML in the text stays text, except for folded solutions.
+//! Converts the text of a page to HTML.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use partitura::document::{Position, Problem};
-use pulldown_cmark::{Event, HeadingLevel, LinkType, Options, Parser, Tag, TagEnd, html};
+use partitura::document::Problem;
+use pulldown_cmark::{Event, HeadingLevel, LinkType, Tag, TagEnd, html};
 use pulldown_latex::config::DisplayMode;
 use reports::lang::translate;
 use reports::player::{Link, figure_in_text};
 
 use super::addresses::{Addresses, Target};
 use super::outline::Page;
+use super::source::{front_matter_length, located, parser, words_of};
+use super::tags::Tags;
 use super::{formula, terms};
 
 /// The headings below which the site lists the questions of the players.
 const EXERCISES: [&str; 2] = ["Exercises", "习题"];
-/// The HTML that a text can use: each opening tag with its closing one. They are written exactly
-/// so, which excludes other attributes.
-const TAGS: [(&str, Option<&str>); 4] = [
-    ("<details>", Some("</details>")),
-    ("<details open>", Some("</details>")),
-    ("<summary>", Some("</summary>")),
-    ("<br>", None),
-];
 
 /// A converted page, without its title.
 #[derive(Debug)]
@@ -33,44 +27,6 @@ pub(super) struct Text {
     pub(super) first: String,
     /// The HTML after that heading.
     pub(super) exercises: Option<String>,
-}
-
-fn parser(page: &Page) -> Parser<'_> {
-    let options = Options::ENABLE_TABLES
-        | Options::ENABLE_STRIKETHROUGH
-        | Options::ENABLE_FOOTNOTES
-        | Options::ENABLE_MATH;
-    Parser::new_ext(&page.text[front_matter_length(&page.text)..], options)
-}
-
-/// The length of the `name: value` lines between two `---` with which a file begins. Elsewhere,
-/// `---` is a rule.
-fn front_matter_length(text: &str) -> usize {
-    let mut lines = text.split_inclusive('\n');
-    let Some(opening) = lines.next().filter(|line| line.trim_end() == "---") else { return 0 };
-    let mut length = opening.len();
-    for line in lines {
-        length += line.len();
-        if line.trim_end() == "---" {
-            return length;
-        }
-        let is_of_yaml = line.contains(':') || line.starts_with([' ', '-']);
-        if !is_of_yaml {
-            break;
-        }
-    }
-    0
-}
-
-/// The text of the first heading of the first level.
-pub(super) fn title(page: &Page) -> Option<String> {
-    let is_title = |event: &Event<'_>| {
-        matches!(event, Event::Start(Tag::Heading { level: HeadingLevel::H1, .. }))
-    };
-    let from_title = parser(page).skip_while(|event| !is_title(event));
-    let inside = from_title.take_while(|event| !matches!(event, Event::End(TagEnd::Heading(_))));
-    let title = words_of(&inside.collect::<Vec<_>>());
-    if title.is_empty() { None } else { Some(title) }
 }
 
 pub(super) fn convert(page: &Page, addresses: &mut Addresses) -> Result<Text, Problem> {
@@ -86,7 +42,7 @@ pub(super) fn convert(page: &Page, addresses: &mut Addresses) -> Result<Text, Pr
         sections: Vec::new(),
         exercises: None,
         lessons: Vec::new(),
-        open_tags: Vec::new(),
+        tags: Tags::default(),
     };
     let skipped = front_matter_length(&page.text);
     let mut rest = parser(page).into_offset_iter().collect::<Vec<_>>().into_iter();
@@ -100,7 +56,7 @@ pub(super) fn convert(page: &Page, addresses: &mut Addresses) -> Result<Text, Pr
         }
         converter.add(event).map_err(|problem| located(problem, page, skipped + range.start))?;
     }
-    converter.close_tags();
+    converter.tags.close(&mut converter.events);
     let Converter { mut events, sections, exercises, .. } = converter;
     let exercises = exercises.map(|position| written(events.split_off(position)));
     Ok(Text { sections, first: written(events), exercises })
@@ -123,8 +79,7 @@ struct Converter<'p, 'a> {
     exercises: Option<usize>,
     /// The lessons that the text has named so far.
     lessons: Vec<String>,
-    /// The closing tag of each element of HTML that has begun.
-    open_tags: Vec<&'static str>,
+    tags: Tags,
 }
 
 impl<'p> Converter<'p, '_> {
@@ -133,9 +88,9 @@ impl<'p> Converter<'p, '_> {
             Event::Html(line) => self.raw.push_str(&line),
             Event::End(TagEnd::HtmlBlock) => {
                 let raw = std::mem::take(&mut self.raw);
-                self.add_html(&raw);
+                self.tags.add(&raw, &mut self.events);
             }
-            Event::InlineHtml(raw) => self.add_html(&raw),
+            Event::InlineHtml(raw) => self.tags.add(&raw, &mut self.events),
             Event::Start(Tag::Link { link_type: LinkType::Email, .. }) => {
                 self.events.push(event);
                 self.endings.push(vec![Event::End(TagEnd::Link)]);
@@ -211,36 +166,6 @@ impl<'p> Converter<'p, '_> {
         }
     }
 
-    /// Keeps the known tags, drops comments, and shows everything else as text.
-    fn add_html(&mut self, raw: &str) {
-        let mut rest = raw;
-        while let Some(start) = rest.find('<') {
-            self.events.push(Event::Text(rest[..start].to_owned().into()));
-            rest = &rest[start..];
-            if let Some((tag, closing)) = TAGS.into_iter().find(|(tag, _)| rest.starts_with(tag)) {
-                self.events.push(Event::InlineHtml(tag.into()));
-                self.open_tags.extend(closing);
-                rest = &rest[tag.len()..];
-            } else if let Some(tag) = self.open_tags.pop_if(|tag| rest.starts_with(*tag)) {
-                self.events.push(Event::InlineHtml(tag.into()));
-                rest = &rest[tag.len()..];
-            } else if rest.starts_with("<!--") {
-                rest = rest.split_once("-->").map_or("", |(_comment, after)| after);
-            } else {
-                self.events.push(Event::Text("<".into()));
-                rest = &rest[1..];
-            }
-        }
-        self.events.push(Event::Text(rest.to_owned().into()));
-    }
-
-    /// An element that a text leaves open must not enclose what the site adds.
-    fn close_tags(&mut self) {
-        while let Some(tag) = self.open_tags.pop() {
-            self.events.push(Event::InlineHtml(tag.into()));
-        }
-    }
-
     fn begin_link(&mut self, target: Target) {
         let ending = match target {
             Target::Address(address) => {
@@ -307,7 +232,7 @@ impl<'p> Converter<'p, '_> {
         }
         let level = level.max(HeadingLevel::H2);
         if level == HeadingLevel::H2 {
-            self.close_tags();
+            self.tags.close(&mut self.events);
         }
         let title = words_of(&inside);
         let id = self.new_id(&title);
@@ -353,38 +278,10 @@ fn link_to<'p>(address: String) -> Event<'p> {
     Event::Start(Tag::Link { link_type: LinkType::Inline, dest_url: address.into(), title, id })
 }
 
-/// The text of some events, without their markup.
-fn words_of(events: &[Event<'_>]) -> String {
-    let mut words = String::new();
-    for event in events {
-        if let Event::Text(text)
-        | Event::Code(text)
-        | Event::InlineHtml(text)
-        | Event::InlineMath(text) = event
-        {
-            words.push_str(text);
-        } else if *event == Event::SoftBreak {
-            words.push(' ');
-        }
-    }
-    words
-}
-
 fn written(events: Vec<Event<'_>>) -> String {
     let mut text = String::new();
     html::push_html(&mut text, events.into_iter());
     text
-}
-
-fn located(problem: Problem, page: &Page, offset: usize) -> Problem {
-    let before = &page.text[..offset];
-    let line = before.matches('\n').count() + 1;
-    let column = before.chars().rev().take_while(|letter| *letter != '\n').count() + 1;
-    Problem {
-        origin: Some(page.path.clone()),
-        position: Some(Position { line, column }),
-        ..problem
-    }
 }
 
 #[cfg(test)]

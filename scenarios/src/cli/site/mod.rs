@@ -1,7 +1,8 @@
 //! The website of `partitura gallery`: the course, or the pages and lessons of a lecturer.
 //!
-//! `outline` decides what it has, `lessons` runs and draws the scenarios, and `markdown` and
-//! `addresses` convert the texts, with their `formula`s. `terms` writes the glossary.
+//! `outline` decides what it has, and `lessons` runs and draws the scenarios. `source` reads a
+//! text, which `markdown` converts with its `addresses`, `formula`s and HTML `tags`. `terms` writes
+//! the glossary.
 //! `reports::player::Site` puts these parts into pages.
 
 mod addresses;
@@ -9,6 +10,8 @@ mod formula;
 mod lessons;
 mod markdown;
 mod outline;
+mod source;
+mod tags;
 mod terms;
 
 pub(super) use outline::Outline;
@@ -44,7 +47,7 @@ pub(super) fn build(outline: &Outline, translations: &Translations) -> Result<Bu
     };
     if let Some(page) = &outline.front {
         let text = markdown::convert(page, &mut addresses)?;
-        site.title = markdown::title(page);
+        site.title = source::title(page);
         site.introduction = Some(text.first + &text.exercises.unwrap_or_default());
     }
     for (chapter, part) in chapters.iter_mut().zip(&outline.parts) {

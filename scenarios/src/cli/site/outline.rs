@@ -9,7 +9,7 @@ use reports::lang::{self, translate};
 use reports::player::Link;
 use reports::program::PROGRAM;
 
-use super::markdown;
+use super::source;
 use crate::cli::course::{BASICS, Purpose};
 use crate::cli::index::{self, Indexed};
 use crate::cli::{account, folder, input};
@@ -163,7 +163,7 @@ impl Outline {
         if is_front {
             self.front = Some(page);
         } else {
-            let title = markdown::title(&page).unwrap_or_else(|| folder::stem(file));
+            let title = source::title(&page).unwrap_or_else(|| folder::stem(file));
             self.parts.push(Part { name, title, page: Some(page), scenarios: Vec::new() });
         }
         Ok(())
