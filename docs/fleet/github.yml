@@ -1,11 +1,20 @@
 # Tests the scenarios of your repository on four machines; see docs/your-repository.md.
 # Checked with the schema of workflows and actionlint; not run on GitHub.
 name: partitura
-on: [push, pull_request]
+on:
+  # The same files and seeds give the same result, so other changes start no run.
+  push:
+    paths: ["simulations/**", "regressions/**", partitura, .github/workflows/partitura.yml]
+  pull_request:
+    paths: ["simulations/**", "regressions/**", partitura, .github/workflows/partitura.yml]
+  schedule:
+    - cron: "17 2 * * *"
 permissions:
   contents: read
 env:
-  SEEDS: 0..10000
+  # A nightly run searches harder, with new seeds: run 42 takes 4200000..4210000.
+  SEEDS: ${{ github.event_name == 'schedule' && format('{0}00000..{0}10000', github.run_number) || '0..10000' }}
+  SEARCH: ${{ github.event_name == 'schedule' && 'wide' || '' }}
 jobs:
   build:
     runs-on: ubuntu-24.04
@@ -22,7 +31,7 @@ jobs:
       - if: ${{ steps.cache.outputs.cache-hit != 'true' }}
         run: cargo install --locked --path partitura/scenarios --root .
       - uses: actions/upload-artifact@v7
-        with: { name: bin, path: bin/partitura }
+        with: { name: bin, path: bin/partitura, overwrite: true }
   shard:
     needs: build
     runs-on: ubuntu-24.04
@@ -37,7 +46,7 @@ jobs:
       - run: |
           chmod +x bin/partitura
           bin/partitura test simulations --slow --seeds "$SEEDS" --shard "$SHARD" \
-            --budget 20m --allow-unfinished --timeout 60s --out shards
+            ${SEARCH:+--search "$SEARCH"} --budget 20m --allow-unfinished --timeout 60s --out shards
       - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:
