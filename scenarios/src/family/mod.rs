@@ -18,6 +18,28 @@ pub(crate) struct Family {
     pub(crate) chinese: &'static str,
 }
 
+/// The scenarios that `partitura new` writes for a protocol or a product.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Template {
+    pub(crate) name: &'static str,
+    pub(crate) script: &'static str,
+    pub(crate) chaos: &'static str,
+}
+
+macro_rules! template {
+    ($name:literal) => {
+        $crate::family::Template {
+            name: $name,
+            script: include_str!(concat!("../../templates/", $name, ".json")),
+            chaos: include_str!(concat!("../../templates/chaos/", $name, ".json")),
+        }
+    };
+}
+
+/// Products whose behavior and default times differ from those of their protocol's template.
+pub(crate) const PRODUCTS: &[Template] =
+    &[template!("etcd"), template!("zookeeper"), template!("cassandra")];
+
 /// A page of `docs/course/`. It lists its lessons in the order of the catalog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Chapter {
@@ -68,9 +90,9 @@ macro_rules! families {
 
         pub(crate) const PROTOCOLS: &[Entry] = &[$($(entry::<$type>(),)*)*];
 
-        /// Each protocol with the scenario that `partitura new` writes for it.
-        pub(crate) const TEMPLATES: &[(&str, &str)] =
-            &[$($(($protocol, include_str!(concat!("../../templates/", $protocol, ".json"))),)*)*];
+        /// What `partitura new` writes for each protocol.
+        pub(crate) const TEMPLATES: &[$crate::family::Template] =
+            &[$($(template!($protocol),)*)*];
 
         /// The main properties of each protocol.
         pub const JUDGED: &[Judged] = &[$($(Judged {

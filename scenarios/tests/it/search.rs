@@ -144,3 +144,27 @@ fn default_faults_follow_the_timeout_of_the_protocol() {
         assert!(run(&prepared, 1, Recording::Nothing).trace.turmoil().faults > 0);
     }
 }
+
+#[test]
+fn sampled_each_template_with_random_faults_is_short_and_passes() {
+    let folder = Folder::new("search-templates");
+    let protocols = scenarios::family::JUDGED.iter().map(|judged| judged.protocol);
+    for name in protocols.chain(["etcd", "zookeeper", "cassandra"]) {
+        let (_, text, _) = folder.texts(&format!("new {name} --chaos --out -"));
+        assert!(text.lines().count() <= 30, "{text}");
+        folder.file("own.json", &text);
+        let seeds = crate::selection::sample(8, 1_000);
+        let (code, out, _) = folder.texts(&format!("sweep own.json --seeds {seeds} --no-files"));
+        assert!(code == 0 && !out.contains("recovery was not checked"), "{out}");
+    }
+}
+
+#[test]
+fn a_product_has_its_own_template() {
+    let folder = Folder::new("search-products");
+    assert_result(&folder, "new etcd --out -", 0, r#""profile": "etcd""#);
+    for product in ["etcd", "zookeeper", "cassandra"] {
+        assert_result(&folder, &format!("new {product}"), 0, "");
+        assert_result(&folder, &format!("my-{product}.json --no-files"), 0, "held");
+    }
+}

@@ -41,6 +41,7 @@ pub use disk::{Disk, Record};
 pub use node::Node;
 #[doc(hidden)]
 pub use packet::Packet;
+pub use partitura::Search;
 pub use partitura::cluster::{
     Call, Cluster, Crash, Draw, Key, Operation, Reply, Request, TestError, World,
 };

@@ -10,21 +10,30 @@ use reports::program::PROGRAM;
 use crate::cli::answer::{Answer, io_problem};
 use crate::cli::files::Drafts;
 use crate::cli::{glossary, index};
-use crate::family::TEMPLATES;
+use crate::family::{PRODUCTS, TEMPLATES, Template};
 
 #[derive(Debug, Args)]
 pub(crate) struct NewArguments {
-    /// Protocol of the scenario, such as `raft` or `redis-sentinel`, or a term such as `keepalived`
+    /// Protocol of the scenario, such as `raft` or `redis-sentinel`, or a product such as `etcd`
     #[arg(value_name = "PROTOCOL")]
     protocol: String,
-    /// File to create, or `-` for stdout [default: my-PROTOCOL.json]
+    /// Write a search with random faults instead of a script
+    #[arg(long)]
+    chaos: bool,
+    /// File to create, or `-` for stdout [default: my-PROTOCOL.json or my-PROTOCOL-chaos.json]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
 }
 
 pub(crate) fn answer(arguments: &NewArguments) -> Result<Answer, Problem> {
-    let (protocol, text) = template(&arguments.protocol)?;
-    let file = arguments.out.clone().unwrap_or_else(|| format!("my-{protocol}.json").into());
+    let template = template(&arguments.protocol)?;
+    let (text, ending, command) = if arguments.chaos {
+        (template.chaos, "-chaos", "sweep ")
+    } else {
+        (template.script, "", "")
+    };
+    let usual = format!("my-{}{ending}.json", template.name);
+    let file = arguments.out.clone().unwrap_or_else(|| usual.into());
     if file.as_os_str() == STDIN {
         return Ok(Answer { out: text.to_owned(), ..Answer::default() });
     }
@@ -36,19 +45,20 @@ pub(crate) fn answer(arguments: &NewArguments) -> Result<Answer, Problem> {
     let mut drafts = Drafts::default();
     drafts.add(&file, text).map_err(|error| io_problem(&file, &error))?;
     drafts.keep().map_err(|(path, error)| io_problem(&path, &error))?;
-    let out = format!("Wrote {name}. Run it:\n  {PROGRAM} {}\n", quoted(&name));
+    let out = format!("Wrote {name}. Run it:\n  {PROGRAM} {command}{}\n", quoted(&name));
     Ok(Answer { out, ..Answer::default() })
 }
 
-fn template(name: &str) -> Result<(&'static str, &'static str), Problem> {
+fn template(name: &str) -> Result<Template, Problem> {
     // `redis` is a family, and replication its first protocol.
     let lower = name.to_lowercase();
     let lower = if lower == "redis" { "redis-replication".to_owned() } else { lower };
     let mut names = glossary::aliases(name);
     names.push(&lower);
-    let found = TEMPLATES.iter().find(|(protocol, _)| names.contains(protocol));
+    let product = PRODUCTS.iter().find(|product| product.name == lower);
+    let found = product.or_else(|| TEMPLATES.iter().find(|it| names.contains(&it.name)));
     found.copied().or_else(|| template_of_term(name)).ok_or_else(|| {
-        let known = || TEMPLATES.iter().map(|(protocol, _)| *protocol);
+        let known = || TEMPLATES.iter().chain(PRODUCTS).map(|template| template.name);
         let all = || format!("there is one for {}", known().collect::<Vec<_>>().join(", "));
         let hint = suggest(name, known()).unwrap_or_else(all);
         Problem::new(format!("there is no first scenario for `{name}`")).hint(hint)
@@ -57,11 +67,11 @@ fn template(name: &str) -> Result<(&'static str, &'static str), Problem> {
 
 /// For a word of the glossary, the protocol of the first scenario that `list` finds. Other words
 /// are refused, since a part of some title says little about the protocol.
-fn template_of_term(word: &str) -> Option<(&'static str, &'static str)> {
+fn template_of_term(word: &str) -> Option<Template> {
     if glossary::related(word).is_empty() {
         return None;
     }
     let found = index::search(&[word.to_owned()], None).ok()?;
     let wanted = found.first()?.protocols.first()?;
-    TEMPLATES.iter().copied().find(|(protocol, _)| *protocol == wanted.as_str())
+    TEMPLATES.iter().copied().find(|template| template.name == wanted.as_str())
 }
