@@ -31,6 +31,13 @@ fn every_scenario_meets_its_expectation_at_other_seeds() {
     assert!(failures.is_empty(), "{failures}");
 }
 
+/// Their settings allow no progress. That is no violation, and no pass either.
+const NEVER_RECOVER: [&str; 3] = [
+    "multi-raft-slow-disk-deposes-leader.json",
+    "quorum-client-gives-up-early.json",
+    "raft-client-gives-up-too-early.json",
+];
+
 /// Files that once had a wrong result, and those that test a setting at its boundary.
 #[test]
 fn every_regression_file_meets_its_expectation() {
@@ -43,7 +50,12 @@ fn every_regression_file_meets_its_expectation() {
         let name = file.to_str().unwrap();
         for scenario in Scenario::load(name).unwrap().with_variants().unwrap() {
             for prepared in systems(&scenario) {
-                for why in run(&prepared, scenario.seed(), Recording::Nothing).unmet {
+                let mut unmet = run(&prepared, scenario.seed(), Recording::Nothing).unmet;
+                if NEVER_RECOVER.iter().any(|own| scenario.argument().ends_with(own)) {
+                    let undecided = unmet.extract_if(.., |why| why.contains("is undecided"));
+                    assert!(undecided.count() > 0, "{name}");
+                }
+                for why in unmet {
                     writeln!(failures, "{}: {why}", scenario.argument()).unwrap();
                 }
             }

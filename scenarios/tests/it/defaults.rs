@@ -28,9 +28,10 @@ fn parsed(chaos: &Value) -> Scenario {
 #[test]
 fn random_faults_need_only_their_kinds() {
     let short = parsed(&json!({"kinds": ["crash"]}));
-    let span = json!({"min": "600ms", "max": "2s"});
-    let long =
-        json!({"kinds": ["crash"], "from": "1s", "until": "7s", "every": span, "lasts": span});
+    let long = json!({
+        "kinds": ["crash"], "from": "1s", "until": "7s",
+        "every": {"min": "30ms", "max": "600ms"}, "lasts": {"min": "75ms", "max": "900ms"},
+    });
     assert_eq!(steps(&short, 1), steps(&parsed(&long), 1));
     assert!(steps(&short, 1).len() > 2);
     // A longer recovery does not move the end of the faults.
@@ -55,11 +56,11 @@ fn a_random_fault_may_forestall_a_step() {
     let mut scenario: Value = serde_json::from_str(&text).unwrap();
     scenario["chaos"] = json!({"kinds": ["crash"]});
     folder.file("random.json", &scenario.to_string());
-    assert_result(&folder, "random.json", 0, "crash: 3 injected, 2 effective");
+    assert_result(&folder, "random.json", 0, "crash: 2 injected, 1 effective");
     let parsed = Scenario::parse("random.json", &scenario.to_string()).unwrap();
     let listed = concrete(&parsed, &prepare(&parsed, "kafka", None).unwrap(), 42).unwrap();
     folder.file("listed.json", &listed.to_string());
-    assert_result(&folder, "listed.json", 0, "crash: 3 injected, 2 effective");
+    assert_result(&folder, "listed.json", 0, "crash: 2 injected, 1 effective");
 }
 
 #[test]

@@ -216,7 +216,7 @@ fn quorums_without_overlap_are_a_known_limit() {
 fn cluster_views_need_not_converge_if_pongs_are_too_slow() {
     let words =
         "redis-cluster-chaos --set network.delay=400ms --set config.cluster.node_timeout=1s";
-    assert_result(&Folder::new("exemptions-pongs"), words, 0, "a round trip can take 800 ms");
+    assert_result(&Folder::new("exemptions-pongs"), words, 3, "a round trip can take 800 ms");
 }
 
 #[test]
@@ -237,7 +237,7 @@ fn the_own_time_limit_of_a_quorum_client_can_suspend_liveness() {
     let folder = Folder::new("exemptions-own-limit");
     let run = read("tests/testdata/regressions/quorum-client-gives-up-early.json");
     folder.file("s.json", &run.to_string());
-    assert_result(&folder, "s.json", 0, "suspended requests-answered");
+    assert_result(&folder, "s.json", 3, "but the time limit is 15 ms");
 }
 
 #[test]

@@ -38,7 +38,7 @@ fn new_replaces_no_file_and_knows_other_names() {
 fn new_takes_the_terms_that_list_knows() {
     let folder = Folder::new("new-terms");
     for (term, protocol) in
-        [("keepalived", "vrrp"), ("Cassandra", "dynamo"), ("xa", "two-phase-commit")]
+        [("keepalived", "vrrp"), ("Cassandra", "cassandra"), ("xa", "two-phase-commit")]
     {
         let (code, out, err) = folder.texts(&format!("new {term}"));
         assert!(code == 0 && out.contains(&format!("my-{protocol}.json")), "{term}: {out}{err}");

@@ -42,17 +42,17 @@ fn listed(scenario: &Scenario, seed: u64) -> Value {
 fn an_aimed_search_finds_what_mild_faults_miss() {
     let folder = Folder::new("search");
     folder.file("mild.json", &mild().to_string());
-    let sweep = "sweep mild.json --seeds 60 --no-files";
+    let sweep = "sweep mild.json --seeds 60";
     assert_result(&folder, &format!("{sweep} --mutant no-log-check"), 0, "`--search aimed`");
     assert_result(&folder, &format!("{sweep} --search aimed"), 0, "leader changes");
 
-    let words = format!("{sweep} --mutant no-log-check --search aimed --format json");
+    let words = format!("{sweep} --mutant no-log-check --search aimed --format json --no-files");
     let summary: Value = serde_json::from_str(&folder.texts(&words).1).unwrap();
     let command = summary["violated"][0]["command"].as_str().unwrap();
     let seed = command.strip_prefix("partitura ").unwrap();
-    assert_result(&folder, &format!("{seed} --no-files"), 1, "violated");
-    assert_result(&folder, &format!("shrink {seed} --out small.json"), 0, "");
-    assert_result(&folder, "replay small.json --no-files", 1, "violated");
+    assert_result(&folder, seed, 1, "violated");
+    folder.run(&format!("shrink {seed} --out small.json"));
+    assert_result(&folder, "replay small.json", 1, "violated");
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn an_aimed_search_keeps_the_kinds_and_the_number_of_nodes_that_are_down() {
 
 #[test]
 fn a_wide_search_fails_where_the_file_does() {
-    let words = "sweep txn2-chaos --seeds 40 --no-files --set expect={} --search wide";
+    let words = "sweep txn2-chaos --seeds 40 --set expect={} --search wide";
     assert_result(&Folder::new("search"), words, 1, "`non-blocking` was violated");
 }
 
@@ -162,9 +162,9 @@ fn sampled_each_template_with_random_faults_is_short_and_passes() {
 #[test]
 fn a_product_has_its_own_template() {
     let folder = Folder::new("search-products");
-    assert_result(&folder, "new etcd --out -", 0, r#""profile": "etcd""#);
+    assert!(folder.texts("new etcd --out -").1.contains(r#""profile": "etcd""#));
     for product in ["etcd", "zookeeper", "cassandra"] {
-        assert_result(&folder, &format!("new {product}"), 0, "");
-        assert_result(&folder, &format!("my-{product}.json --no-files"), 0, "held");
+        folder.run(&format!("new {product}"));
+        assert_result(&folder, &format!("my-{product}.json"), 0, "held");
     }
 }

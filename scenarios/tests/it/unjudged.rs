@@ -47,12 +47,12 @@ fn a_failure_without_a_worst_case_has_its_reason_and_a_change_that_suffices() {
     let mut scenario = restart_of_all("1s");
     scenario["network"] = json!({"delay": "400ms"});
     assert_advice_suffices(&scenario, "but the minimum election timeout is");
-    assert_result(&folder_with(&scenario), "orders.json --no-files", 3, "is undecided");
+    assert_result(&folder_with(&scenario), "orders.json", 3, "is undecided");
 }
 
 #[test]
 fn a_system_that_never_serves_is_undecided() {
-    let words = "sweep orders.json --seeds 20 --set network.delay=400ms --no-files";
+    let words = "sweep orders.json --seeds 20 --set network.delay=400ms";
     assert_result(&folder_with(&orders()), words, 3, "no operation succeeded in any seed");
 }
 
@@ -60,9 +60,9 @@ fn a_system_that_never_serves_is_undecided() {
 fn blocking_without_a_fault_is_no_known_limit() {
     let folder = Folder::new("unjudged");
     for protocol in ["two-phase-commit", "three-phase-commit"] {
-        assert_result(&folder, &format!("new {protocol}"), 0, "");
+        folder.run(&format!("new {protocol}"));
         let sets = r#"--set config.doubt_max=1ms --set expect={"exemptions":true}"#;
-        let words = format!("sweep my-{protocol}.json --seeds 3 --no-files {sets}");
+        let words = format!("sweep my-{protocol}.json --seeds 3 {sets}");
         assert_result(&folder, &words, 1, "`doubt_max` sets this limit");
     }
 }
@@ -121,7 +121,7 @@ fn a_sweep_that_judges_nothing_is_undecided() {
 fn a_named_kind_of_fault_that_does_not_occur_is_named() {
     let mut scenario = orders();
     // The first fault would come after the last one must have ended.
-    scenario["chaos"]["every"] = json!("950ms");
+    scenario["chaos"]["every"] = json!({"min": "950ms", "max": "950ms"});
     let folder = folder_with(&scenario);
     assert_result(&folder, "test orders.json", 0, "the fault `crash` took effect in no seed");
     assert_result(&folder, "orders.json", 0, "took no effect in this seed: partition, crash");

@@ -11,13 +11,13 @@ mod outcome;
 mod outline;
 mod recorder;
 
+pub use crate::protocol::node::Turmoil;
 pub use causes::{CauseEdge, CauseGraph};
 pub use chain::{Chain, How, Link};
 pub use digest::{Digest, DigestHasher};
 pub use events::{
     CrashCause, DropCause, EventKind, FaultView, NodePart, SelectorMatch, Trace, TraceEvent,
 };
-pub use outages::Turmoil;
 pub use outcome::{
     FaultCount, InvariantResult, Measurements, MessageCounts, Outcome, Status, Stopped,
     ViolationRecord,

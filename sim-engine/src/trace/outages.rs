@@ -5,6 +5,7 @@ use std::ops::Range;
 use super::events::Trace;
 use super::outcome::Outcome;
 use crate::protocol::node::Outage;
+use crate::protocol::node::Turmoil;
 use crate::time::{Duration, Instant};
 
 /// The stall of a trace that no run has recorded.
@@ -25,19 +26,6 @@ impl Outcome {
     pub fn longest_outage(&self, trace: &Trace, refusals: &[&str]) -> Duration {
         self.outages(trace, refusals).iter().map(Outage::length).max().unwrap_or_default()
     }
-}
-
-/// How hard the faults of a run were.
-#[doc(hidden)]
-#[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
-pub struct Turmoil {
-    /// The faults with a duration.
-    pub faults: u64,
-    /// Those that began during another one.
-    pub overlaps: u64,
-    /// How often a running node became a leader after the first of them. `None` without leaders.
-    pub new_leaders: Option<u64>,
 }
 
 impl Trace {

@@ -213,7 +213,7 @@ impl<S: Server> Cluster<S> {
     }
 
     /// Chooses how hard each seed searches, with the nodes and the network of the test.
-    pub fn search(self, search: crate::Search) -> Self {
+    pub fn search(self, search: crate::file::Search) -> Self {
         self.set(&format!("chaos.search={}", search.name()))
     }
 

@@ -49,7 +49,7 @@ pub struct Test {
     seeds: Range<u64>,
     mutant: Option<String>,
     randomizes: bool,
-    search: Option<crate::Search>,
+    search: Option<crate::file::Search>,
     out: PathBuf,
     /// If the servers are real code, which may have randomness of its own: what helps against it.
     cure: Option<String>,
@@ -113,7 +113,7 @@ impl Test {
 
     /// Chooses how hard each seed searches, with the settings of the scenario. That must have
     /// `chaos`.
-    pub fn search(self, search: crate::Search) -> Self {
+    pub fn search(self, search: crate::file::Search) -> Self {
         Self { search: Some(search), ..self }
     }
 

@@ -41,6 +41,7 @@ pub(crate) use led_shards::ShardClaim;
 pub use links::{Dialer, Disconnection, LinkId, LinkView, Port};
 pub use meaning::{Health, Meaning, Question};
 pub use never::Never;
+pub use node_list::Turmoil;
 pub use node_list::{NodeList, NodeSpec};
 pub(crate) use node_list::{Omitted, RunNotes, TimerLimit};
 pub use operation::{ClientCommand, Ending, Key, Operation, Reply};

@@ -129,10 +129,23 @@ pub(crate) struct RunNotes {
     pub(crate) until: Instant,
     /// The periods with two leaders.
     pub(crate) two_leaders: Vec<Range<Instant>>,
-    pub(crate) turmoil: crate::trace::Turmoil,
+    pub(crate) turmoil: Turmoil,
     pub(crate) omitted: Omitted,
     /// Empty unless everything was recorded.
     pub(crate) internals: Arc<Internals>,
+}
+
+/// How hard the faults of a run were.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Turmoil {
+    /// The faults with a duration.
+    pub faults: u64,
+    /// Those that began during another one.
+    pub overlaps: u64,
+    /// How often a running node became a leader after the first of them. `None` without leaders.
+    pub new_leaders: Option<u64>,
 }
 
 impl<R: PartialEq> PartialEq for NodeList<R> {

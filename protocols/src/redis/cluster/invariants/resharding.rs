@@ -19,6 +19,10 @@ use crate::vec_map::VecMap;
 pub(super) const OLD_SNAPSHOT: &str = "a restart brings back the keys that have moved since the \
                                        last snapshot (Redis, server.c, loadDataFromDisk)";
 
+const REVERTED: &str = "a replica of the source that is promoted before it learns of a migration \
+                        takes the slot back (Redis, cluster.c, \
+                        clusterBumpConfigEpochWithoutConsensus)";
+
 /// Compares the keys of a master before and after it has received a claim to its slots. It may
 /// delete the copies of keys that the target of a migration has stored. Slots that only change
 /// their owner by a failover are not judged.
@@ -28,6 +32,8 @@ pub(super) struct ReshardingKeepsKeys {
     moved: VecMap<(NodeId, Key), Moved>,
     /// The slots whose migration has begun.
     migrated: BTreeSet<u16>,
+    /// The nodes that have ended the import of a slot.
+    imported: BTreeSet<(NodeId, u16)>,
     successors: Vec<Successor>,
     /// The message of this step.
     arrival: Option<Arrival>,
@@ -71,7 +77,7 @@ enum Arrival {
     /// Keys of a source.
     Keys { source: NodeId, items: Vec<(Key, Item)> },
     /// A claim of another master, and the keys of the receiver in its slots.
-    Claim { items: Vec<(Key, Item)> },
+    Claim { owner: NodeId, items: Vec<(Key, Item)> },
 }
 
 impl ReshardingKeepsKeys {
@@ -81,7 +87,23 @@ impl ReshardingKeepsKeys {
         "a migrated slot changes its owner only after all of its keys have moved",
     );
 
-    fn check(&mut self, items: &[(Key, Item)], keys: &Keyspace, look: &Step<'_>) -> Findings {
+    /// True if `target` has imported a slot that `owner` has only inherited in a failover.
+    fn is_reverted(&self, target: NodeId, owner: NodeId, slot: u16) -> bool {
+        let replaced = self.successors.get(owner.index()).and_then(|it| it.replaced.as_ref());
+        self.imported.contains(&(target, slot))
+            && !self.imported.contains(&(owner, slot))
+            && replaced.is_some_and(|(source, slots)| {
+                slots.contains(slot) && !self.imported.contains(&(*source, slot))
+            })
+    }
+
+    fn check(
+        &mut self,
+        owner: NodeId,
+        items: &[(Key, Item)],
+        keys: &Keyspace,
+        look: &Step<'_>,
+    ) -> Findings {
         let mut never_moved = Vec::new();
         let mut rewritten = Vec::new();
         for (key, item) in items.iter().filter(|(key, _)| keys.get(*key).is_none()) {
@@ -92,8 +114,11 @@ impl ReshardingKeepsKeys {
                 _ => never_moved.push(slot_of(*key)),
             }
         }
+        let (reverted, never_moved) =
+            never_moved.into_iter().partition(|slot| self.is_reverted(look.node, owner, *slot));
         let mut findings = Findings::default();
         findings.extend(loss(never_moved, look));
+        findings.extend(loss(reverted, look).map(|loss| loss.exempt_if(true, REVERTED)));
         findings.extend(loss(rewritten, look).map(|loss| loss.exempt_if(true, OLD_SNAPSHOT)));
         findings
     }
@@ -152,14 +177,16 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
             };
             let claimed = keys.iter().filter(|(key, _)| is_judged(slot_of(*key)));
             let items = claimed.map(|(key, item)| (key, *item)).collect();
-            self.arrival = Some(Arrival::Claim { items });
+            self.arrival = Some(Arrival::Claim { owner: claim.owner, items });
         }
     }
 
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
         for (_, fact) in look.facts() {
             if let Fact::Cluster(ClusterFact::ImportClosed { slot, .. }) = fact {
-                self.migrated.extend(u16::try_from(*slot).ok());
+                let slot = u16::try_from(*slot).ok();
+                self.migrated.extend(slot);
+                self.imported.extend(slot.map(|slot| (look.node, slot)));
                 self.exercised += 1;
             }
         }
@@ -184,7 +211,9 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
                     self.moved.insert((source, key), Moved { item, old_copy: None });
                 }
             }
-            Some(Arrival::Claim { items }) => return self.check(&items, keys, look).result(),
+            Some(Arrival::Claim { owner, items }) => {
+                return self.check(owner, &items, keys, look).result();
+            }
         }
         Ok(())
     }
