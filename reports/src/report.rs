@@ -114,7 +114,7 @@ impl Report {
             return format!("{} with {changes}", self.scenario);
         };
         match main_clause(&violation.why) {
-            Some(clause) => format!("Violation: {clause}"),
+            Some(clause) => format!("Violation: {}", crate::story::words::spoken(clause)),
             None => format!("{name} is violated"),
         }
     }

@@ -65,8 +65,8 @@ const WORDS = {
     violated: "{0} violated",
     held: "{0} held",
     undecided: "{0} undecided",
-    suspended: "{0} suspended",
-    "not-exercised": "{0} not exercised",
+    suspended: "{0} not guaranteed",
+    "not-exercised": "{0} not checked",
   },
   /** @type {Record<string, string>} */
   actions: {

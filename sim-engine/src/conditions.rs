@@ -3,8 +3,8 @@
 use std::fmt;
 
 use schemars::{JsonSchema, Schema};
-use serde::de::value::MapAccessDeserializer;
-use serde::de::{MapAccess, Visitor};
+use serde::de::value::{MapAccessDeserializer, StringDeserializer};
+use serde::de::{DeserializeSeed, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use crate::rng::Rng;
@@ -182,11 +182,50 @@ impl<'de> Deserialize<'de> for Delay {
                 text.parse().map(Delay::Fixed).map_err(E::custom)
             }
 
-            fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Delay, A::Error> {
-                Delay::deserialize(MapAccessDeserializer::new(map))
+            fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Delay, A::Error> {
+                let first_key: Option<String> = map.next_key()?;
+                let is_range = matches!(first_key.as_deref(), Some("min" | "max"));
+                let whole = MapAccessDeserializer::new(Rewound { first_key, map });
+                if is_range {
+                    let Ends { min, max } = Ends::deserialize(whole)?;
+                    return Ok(Delay::Uniform { min, max });
+                }
+                Delay::deserialize(whole)
             }
         }
         deserializer.deserialize_any(DelayVisitor)
+    }
+}
+
+/// The short form of `uniform`, in which all other ranges are written.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Ends {
+    min: Duration,
+    max: Duration,
+}
+
+/// A map whose first key is read again. Unlike a copy, it keeps the paths in errors.
+struct Rewound<A> {
+    first_key: Option<String>,
+    map: A,
+}
+
+impl<'de, A: MapAccess<'de>> MapAccess<'de> for Rewound<A> {
+    type Error = A::Error;
+
+    fn next_key_seed<K: DeserializeSeed<'de>>(
+        &mut self,
+        seed: K,
+    ) -> Result<Option<K::Value>, A::Error> {
+        match self.first_key.take() {
+            Some(key) => seed.deserialize(StringDeserializer::<A::Error>::new(key)).map(Some),
+            None => self.map.next_key_seed(seed),
+        }
+    }
+
+    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, A::Error> {
+        self.map.next_value_seed(seed)
     }
 }
 

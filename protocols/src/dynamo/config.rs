@@ -1,7 +1,8 @@
 //! The settings of the store.
 
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer, de};
+use serde_json::Value;
 use sim_engine::{Duration, NodeId, NodeList, SetupError, SetupPart};
 
 use crate::kit::{ClientTimes, Role, Settings, servers};
@@ -15,9 +16,11 @@ pub struct DynamoConfig {
     pub replicas: u64,
     /// W: the number of servers that must acknowledge a put.
     #[setting(default = 2, random("1", "2", "3"))]
+    #[serde(deserialize_with = "quorum_size")]
     pub write_quorum: u64,
     /// R: the number of servers that must reply to a get.
     #[setting(default = 2, random("1", "2", "3"))]
+    #[serde(deserialize_with = "quorum_size")]
     pub read_quorum: u64,
     /// When a version replaces another one. Default: `dotted`.
     #[setting(fixed = "changes what the store guarantees")]
@@ -64,6 +67,14 @@ pub enum Versions {
     VectorClocks,
     /// The version with the highest timestamp replaces all others.
     LastWriterWins,
+}
+
+/// Reads R or W. The error explains the levels of Cassandra, which depend on another setting.
+fn quorum_size<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
+    let value = Value::deserialize(deserializer)?;
+    let levels = "with 3 `replicas`, write 1 for ONE, 2 for QUORUM and 3 for ALL";
+    let what = || format!("expected a number of servers; found `{value}`; {levels}");
+    value.as_u64().ok_or_else(|| de::Error::custom(what()))
 }
 
 impl DynamoConfig {

@@ -1,7 +1,8 @@
 //! The settings of the store.
 
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer, de};
+use serde_json::Value;
 use sim_engine::Duration;
 
 use crate::kit::{ClientTimes, Settings};
@@ -12,9 +13,11 @@ use crate::kit::{ClientTimes, Settings};
 pub struct QuorumConfig {
     /// W: the number of replicas that must acknowledge a write; default: a majority.
     #[setting(fixed = "changes what the store guarantees")]
+    #[serde(deserialize_with = "size_or_level")]
     pub write_quorum: Option<u64>,
     /// R: the number of replicas that must reply to a read; default: a majority.
     #[setting(fixed = "changes what the store guarantees")]
+    #[serde(deserialize_with = "size_or_level")]
     pub read_quorum: Option<u64>,
     /// When a read returns. Default: `plain`.
     #[setting(fixed = "changes what the store guarantees")]
@@ -31,6 +34,22 @@ pub struct QuorumConfig {
     /// Time until a client gives up; the outcome of its operation is then unknown.
     #[setting(default = ClientTimes::default().client_give_up, random("400ms", "5s"))]
     pub client_give_up: Duration,
+}
+
+/// Reads a number of replicas, or a consistency level of Cassandra. `None` is a majority.
+fn size_or_level<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
+    let value = Value::deserialize(deserializer)?;
+    let level = value.as_str().map(str::to_ascii_uppercase);
+    match level.as_deref() {
+        Some("ONE") => Ok(Some(1)),
+        Some("TWO") => Ok(Some(2)),
+        Some("THREE") => Ok(Some(3)),
+        Some("QUORUM") => Ok(None),
+        None if value.is_u64() || value.is_null() => Ok(value.as_u64()),
+        Some(_) | None => Err(de::Error::custom(format!(
+            "expected a number of replicas, `ONE`, `TWO`, `THREE` or `QUORUM`; found `{value}`"
+        ))),
+    }
 }
 
 /// When a read returns.

@@ -10,10 +10,15 @@ use super::{Declared, Points, Series, Shape, finding, millis, shortened};
 use crate::comparison::{or_dash, round_up};
 use crate::measure::{Failover, Measured, count};
 
-fn failovers(series: &Series) -> impl Iterator<Item = Failover> {
+pub(super) fn failovers(series: &Series) -> impl Iterator<Item = Failover> {
     // The holder of a lock is not elected.
     let runs = series.runs.iter().filter(|run| run.holders.is_none());
     runs.flat_map(|run| run.leadership.failovers.iter().copied())
+}
+
+/// The number of working leaders that were replaced.
+pub(super) fn false_ones(series: &Series) -> u64 {
+    count(failovers(series).filter(|it| matches!(it, Failover::False(_))))
 }
 
 /// The times until a failed leader has a successor.
@@ -132,8 +137,6 @@ pub(super) fn tradeoff(all: &[Series]) -> Chart {
     }
     curves.retain(|_, curve| curve.iter().any(|series| failovers(series).next().is_some()));
     let median = |it: &Series| percentile(&times(it, false), 50);
-    let false_ones =
-        |it: &Series| count(failovers(it).filter(|it| matches!(it, Failover::False(_))));
     let rate = |it: &Series| (false_ones(it) * 100).checked_div(count(it.runs.iter()));
     for ((system, others), curve) in curves {
         chart.ticks.clear();
@@ -160,15 +163,19 @@ pub(super) fn tradeoff(all: &[Series]) -> Chart {
 }
 
 /// Varied values have equal distances: they need not be numbers.
-fn x(index: usize, curve: &[&Series]) -> i32 {
+pub(super) fn x(index: usize, curve: &[&Series]) -> i32 {
     share(2 * count(0..index) + 1, 2 * count(curve.iter()))
 }
 
-fn is_labeled(index: usize, curve: &[&Series]) -> bool {
+pub(super) fn is_labeled(index: usize, curve: &[&Series]) -> bool {
     index.is_multiple_of(curve.len().div_ceil(9))
 }
 
-fn row(curve: &[&Series], value: &dyn Fn(&Series) -> Option<u64>, text: fn(u64) -> String) -> Row {
+pub(super) fn row(
+    curve: &[&Series],
+    value: &dyn Fn(&Series) -> Option<u64>,
+    text: fn(u64) -> String,
+) -> Row {
     let values: Vec<_> = (0..).zip(curve).filter_map(|(i, it)| Some((i, value(it)?))).collect();
     let highest = values.iter().map(|(_, it)| *it).filter(|it| *it < u64::MAX).max();
     let top = round_up(highest.unwrap_or(0));

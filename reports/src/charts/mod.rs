@@ -6,6 +6,8 @@ mod failovers;
 mod outages;
 mod plot;
 mod scale;
+#[doc(hidden)]
+pub mod values;
 
 pub use declared::{Declared, Points, Shape};
 pub(crate) use declared::{decimal, with_plateaus};

@@ -111,6 +111,7 @@ pub(crate) fn length(time: Duration) -> String {
         0 => "0".to_owned(),
         nanos @ ..9_950_000 => format!("{} ms", tenths((nanos + 50_000) / 100_000)),
         nanos @ ..999_500_000 => format!("{} ms", (nanos + 500_000) / 1_000_000),
+        120_000_000_000.. => time.spoken(),
         nanos => format!("{} s", tenths((nanos + 50_000_000) / 100_000_000)),
     }
 }

@@ -31,7 +31,7 @@ pub(super) fn subtitle(frame: &Frame<'_>, layout: &Layout) -> Vec<String> {
     if is_part && !frame.scene.lesson.omits("remarks") {
         let from = words::moment(frame.chosen.from);
         let to = words::moment(frame.chosen.to);
-        let from = from.trim_end_matches(" ms");
+        let from = if to.ends_with(" ms") { from.trim_end_matches(" ms") } else { &from };
         sentences.push(format!("Shown: {from} to {to} of {}.", words::moment(end)));
     }
     if frame.scene.trace.forgotten > 0 {
@@ -167,8 +167,11 @@ fn violations(report: &Report) -> Vec<String> {
     let others = all.split_off(if is_full || all.len() <= 2 { all.len() } else { 1 });
     let others: Vec<&str> = others.into_iter().map(|(_, name)| name).collect();
     let sentences = all.into_iter().map(|(violation, name)| {
-        let why =
-            if is_full { violation.why.clone() } else { words::first_clauses(&violation.why) };
+        let why = if is_full {
+            violation.why.clone()
+        } else {
+            words::spoken(&words::first_clauses(&violation.why))
+        };
         format!("{name} is violated at {}: {why}", words::moment(violation.at))
     });
     let rest = (!others.is_empty()).then(|| format!("Also violated: {}", others.join(" · ")));

@@ -47,7 +47,7 @@ impl Writer {
         let counts = outcome.measurements.counts.iter().filter(|(_, number)| **number > 0);
         for (name, number) in counts {
             let text = match name.strip_suffix("_ms") {
-                Some(name) => format!("{name} {number} ms"),
+                Some(name) => format!("{name} {}", Duration::millis(*number).spoken()),
                 None => format!("{name} {number}"),
             };
             self.entry("measured", &text.replace('_', " "));

@@ -1,27 +1,22 @@
 //! The terminal report of a run, with the same captions as the figure.
 
-use sim_engine::{InvariantResult, Meaning, Status, ViolationRecord};
+use sim_engine::Meaning;
 
 use super::lesson::{self, LessonText};
 use super::{clients, incident, obstacles};
-use crate::lang::{
-    columns, fragment, invariant_title, invariant_titles, pad, padded, translate, wrap_columns,
-};
+use crate::lang::{columns, fragment, padded, translate, wrap_columns};
 use crate::preset::Detail;
 use crate::program::as_called;
 use crate::proof::{Account, Tone};
-use crate::report::{Report, violation_sentence};
+use crate::report::Report;
 use crate::story::{Scene, Story, words};
 
-/// A longer message of a violation is complete only with `--detail full`.
-const WHY_MAX: usize = 320;
-
 /// The maximum line length.
-const WIDTH: usize = 96;
+pub(super) const WIDTH: usize = 96;
 
 /// The style of a text, if the terminal supports it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Style {
+pub(super) enum Style {
     Bold,
     Dim,
     Good,
@@ -69,17 +64,8 @@ pub fn terminal_of_lesson(
     writer.out
 }
 
-/// An unmet expectation, without the message of a violation that the list of invariants has.
-fn without_message(report: &Report, unmet: &str) -> String {
-    let repeated = report.outcome.invariants.iter().find(|result| {
-        let violation = result.violation.as_ref();
-        violation.is_some_and(|found| unmet == violation_sentence(result.name, found))
-    });
-    repeated.map_or_else(|| unmet.to_owned(), |result| format!("`{}` was violated", result.name))
-}
-
 impl Writer {
-    fn paint(&self, style: Style, text: &str) -> String {
+    pub(super) fn paint(&self, style: Style, text: &str) -> String {
         if !self.styled {
             return text.to_owned();
         }
@@ -99,7 +85,7 @@ impl Writer {
     }
 
     /// Writes wrapped text; all lines but the first are indented.
-    fn wrapped(&mut self, first: &str, indent: usize, text: &str) {
+    pub(super) fn wrapped(&mut self, first: &str, indent: usize, text: &str) {
         let lines = wrap_columns(&translate(text), WIDTH.saturating_sub(indent));
         self.line(&format!("{first}{}", lines.join(&format!("\n{:indent$}", ""))));
     }
@@ -256,101 +242,6 @@ impl Writer {
         }
     }
 
-    /// The invariants that held, in one line.
-    fn held(&mut self, report: &Report) {
-        const INDENT: usize = 19;
-        let held =
-            report.outcome.invariants.iter().filter(|result| result.status() == Status::Held);
-        let names: Vec<&str> = held.map(|result| result.name).collect();
-        let text = match invariant_titles(&names) {
-            _ if names.is_empty() => return,
-            list if INDENT + columns(&list) <= WIDTH => fragment(list),
-            _ => format!("{} invariants", names.len()),
-        };
-        let sign = self.paint(Style::Good, &format!("✓ {}", padded("held", 13)));
-        self.wrapped(&format!("  {sign}  "), INDENT, &text);
-    }
-
-    fn invariants(&mut self, report: &Report) {
-        if report.outcome.invariants.is_empty() {
-            return;
-        }
-        self.line("");
-        let is_full = report.detail == Detail::Full;
-        if !is_full {
-            self.held(report);
-        }
-        let is_exercised = |result: &&InvariantResult| result.status() != Status::NotExercised;
-        let listed = report.outcome.invariants.iter().filter(is_exercised);
-        let listed = listed.filter(|result| is_full || result.status() != Status::Held);
-        let widths = listed.clone().map(|result| columns(&invariant_title(result.name)));
-        let width = widths.max().unwrap_or(0);
-        for invariant in listed {
-            let status = invariant.status();
-            let (sign, style) = match status {
-                Status::Held => ("✓", Style::Good),
-                Status::Violated => ("✕", Style::Bad),
-                Status::NotExercised => ("–", Style::Dim),
-                Status::Undecided => ("?", Style::Unsure),
-                Status::Suspended => ("–", Style::Unsure),
-            };
-            let word = status.word().replace('-', " ");
-            let head = self.paint(style, &format!("{sign} {}", padded(&word, 13)));
-            let short = report.short(invariant.name);
-            let line = format!("  {head}  {}  ", pad(&invariant_title(invariant.name), width));
-            match &invariant.violation {
-                None if status == Status::Suspended => {
-                    let why = invariant.suspended.as_deref().unwrap_or_default();
-                    self.wrapped(&line, 21 + width, &format!("{short}; {why}"));
-                }
-                None => self.wrapped(&line, 21 + width, &short),
-                Some(violation) => {
-                    self.violation(report, violation, &line, 21 + width);
-                }
-            }
-        }
-        let names = report.outcome.invariants.iter().filter(|result| !is_exercised(result));
-        let names: Vec<&str> = names.map(|invariant| invariant.name).collect();
-        if !names.is_empty() {
-            let head = self.paint(Style::Dim, &format!("– {}", padded("not exercised", 13)));
-            self.wrapped(&format!("  {head}  "), 19, &fragment(invariant_titles(&names)));
-        }
-        let (style, head) = if report.is_undecided() {
-            (Style::Unsure, format!("  ? {}", padded("undecided", 15)))
-        } else {
-            (Style::Bad, format!("  ✕ {}", padded("not as expected", 15)))
-        };
-        for unmet in &report.unmet {
-            let head = self.paint(style, &head);
-            self.wrapped(&format!("{head}  "), 21, &without_message(report, unmet));
-        }
-    }
-
-    /// Writes a violation after `head`, and its evidence below.
-    fn violation(
-        &mut self,
-        report: &Report,
-        violation: &ViolationRecord,
-        head: &str,
-        indent: usize,
-    ) {
-        let is_whole = report.detail == Detail::Full || violation.why.len() <= WHY_MAX;
-        let why =
-            if is_whole { violation.why.clone() } else { words::first_clauses(&violation.why) };
-        let at = words::moment(violation.at);
-        let is_headline = report.headline_clause() == Some(violation.why.as_str());
-        let text = if is_headline { format!("at {at}") } else { format!("at {at}: {why}") };
-        self.wrapped(head, indent, &text);
-        let events: Vec<_> = violation.witness.iter().map(ToString::to_string).collect();
-        if !events.is_empty() && report.detail == Detail::Full {
-            let events = format!("witnesses: events {}", events.join(", "));
-            self.wrapped(&" ".repeat(indent), indent, &events);
-        }
-        if let Some(reason) = violation.exemption {
-            self.wrapped(&" ".repeat(indent), indent, &format!("known limit: {reason}"));
-        }
-    }
-
     fn end(&mut self, report: &Report) {
         let outcome = &report.outcome;
         let simulated = words::short_ms(outcome.simulated.as_nanos());
@@ -359,8 +250,12 @@ impl Writer {
             outcome.seed, outcome.events, outcome.digest
         );
         self.entry("run", &run);
-        if !report.files.is_empty() {
-            self.entry("files", &fragment(report.files.join(" ")));
+        let mut files: Vec<String> = lesson::files_to_open(report).cloned().collect();
+        if report.detail == Detail::Full {
+            files.clone_from(&report.files);
+        }
+        if !files.is_empty() {
+            self.entry("files", &fragment(files.join(" ")));
         }
         let stored = report.full_command();
         // The text without styles is an export.
@@ -406,9 +301,9 @@ mod tests {
         report.unmet = vec![format!("`{}` is undecided", invariant.name)];
         assert!(!report.is_met() && report.is_undecided());
         let text = terminal(&report, false);
-        assert!(text.contains("? undecided") && !text.contains("not as expected"), "{text}");
+        assert!(text.contains("? undecided") && !text.contains("not met"), "{text}");
         report.unmet.push("another reason".to_owned());
         assert!(!report.is_undecided());
-        assert!(terminal(&report, false).contains("not as expected"));
+        assert!(terminal(&report, false).contains("not met"));
     }
 }

@@ -15,7 +15,7 @@ pub(super) const ITEMS: &str = "、";
 /// The beginning of a command, which is never translated.
 const COMMAND: &str = "partitura ";
 /// Words that are the same in every language.
-const UNITS: [&str; 2] = ["ms", "ns"];
+const UNITS: [&str; 3] = ["min", "ms", "ns"];
 /// A longer text is only looked up as a whole, or as a list: the search is cubic.
 const BYTES_MAX: usize = 1_500;
 /// An entry is found within a text if it has at most this many sentences.

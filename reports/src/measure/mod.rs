@@ -54,6 +54,18 @@ pub struct Measured {
     pub(crate) holders: Option<Holders>,
     /// The lists, if the clients look up the instances of a service.
     pub(crate) listings: Option<Listings>,
+    /// The longest outage of any client, in nanoseconds; `None` without operations.
+    pub(crate) longest_outage: Option<Amount>,
+    /// The lost writes that an invariant has counted, if the protocol has one.
+    pub(crate) revoked: Option<u64>,
+}
+
+/// A measured number.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Amount {
+    pub(crate) value: u64,
+    /// True if the real number may be higher, as for an outage that lasts until the end of a run.
+    pub(crate) is_lower_bound: bool,
 }
 
 /// The first fault of a run.
@@ -124,6 +136,9 @@ impl Measured {
         let writers = workload.iter().filter(|it| is_write(it)).map(|it| it.client).into_set();
         let client = |id| ClientWrites::of(id, trace, workload, &outages, lost.as_ref());
         let is_unknown = |it: &&_| matches!(ending(it), None | Some(Ending::Unknown(_)));
+        let lengths = outages.iter().map(|outage| outage.length().as_nanos());
+        let is_lower_bound = outages.iter().any(|outage| !outage.has_ended);
+        let longest_outage = Amount { value: lengths.max().unwrap_or(0), is_lower_bound };
         Some(Self {
             seed: outcome.seed,
             lost: lost.as_ref().map(|lost| count(lost.iter())),
@@ -134,6 +149,8 @@ impl Measured {
             costs: [start..split, split..window.end].map(|part| cost(&part, workload, trace)),
             holders: Holders::of(trace),
             listings: Listings::of(trace, workload, &outages),
+            longest_outage: (!workload.is_empty()).then_some(longest_outage),
+            revoked: outcome.measurements.counts.get("acknowledged_writes_lost").copied(),
             window,
             fault,
         })

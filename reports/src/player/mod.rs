@@ -18,6 +18,8 @@ mod sweep;
 
 pub use difference::difference;
 pub use gallery::{Exhibit, gallery};
+#[doc(hidden)]
+pub use sweep::with_chart_of_values;
 pub use sweep::{ShownFailure, SweepPictures, sweep_page};
 #[doc(hidden)]
 pub use {

@@ -31,6 +31,7 @@ mod sides;
 mod sign;
 mod subjects;
 pub(crate) mod terms;
+mod times;
 pub(crate) mod versions;
 mod violations;
 mod window;

@@ -1,5 +1,6 @@
 //! Formatting of names, numbers and times.
 
+pub(crate) use super::times::{moment, spoken};
 use serde::{Serialize, Serializer};
 use sim_engine::{Caption, Detail, Duration, Instant, NodeId, NodeList};
 
@@ -120,25 +121,20 @@ pub(crate) fn count(n: u64, noun: &str) -> String {
     if n == 1 { format!("1 {noun}") } else { format!("{n} {noun}s") }
 }
 
-/// Rounded milliseconds: whole from 10 ms on, one decimal below.
+/// A rounded duration.
 pub(crate) fn short_ms(nanos: u64) -> String {
-    if nanos >= 10_000_000 {
-        return format!("{} ms", (nanos + 500_000) / 1_000_000);
-    }
-    let tenths = (nanos + 50_000) / 100_000;
-    if tenths.is_multiple_of(10) {
-        format!("{} ms", tenths / 10)
-    } else {
-        format!("{}.{} ms", tenths / 10, tenths % 10)
-    }
+    Duration::nanos(nanos).spoken()
 }
 
-/// Like [`short_ms`], but a duration below 0.1 ms is not shown as 0.
-fn short_length(nanos: u64) -> String {
+/// One of the durations of a caption. One below 0.1 ms is not shown as 0.
+fn short_length(length: Duration, all: &[Duration]) -> String {
+    let nanos = length.as_nanos();
     match nanos {
         1..1_000 => format!("{nanos} ns"),
         1_000..100_000 => format!("{} µs", (nanos + 500) / 1_000),
-        _ => short_ms(nanos),
+        // Up to here, rounding keeps the milliseconds.
+        0 | 100_000..10_000_000_000 => length.spoken(),
+        _ => super::times::among(length, all),
     }
 }
 
@@ -149,10 +145,13 @@ pub(crate) fn fill(caption: &Caption, speaker: NodeId, node_list: &NodeList<()>)
 
 /// The caption with its times as rounded texts.
 pub(super) fn with_short_times(caption: &Caption) -> Caption {
+    let time =
+        |detail: &Detail| if let Detail::Time(length) = detail { Some(*length) } else { None };
+    let all: Vec<_> = caption.values.iter().filter_map(|(_, detail)| time(detail)).collect();
     let mut short = caption.clone();
     for (_, detail) in &mut short.values {
         if let Detail::Time(length) = detail {
-            *detail = Detail::Text(short_length(length.as_nanos()));
+            *detail = Detail::Text(short_length(*length, &all));
         }
     }
     short
@@ -246,11 +245,6 @@ pub(crate) fn first_clauses(why: &str) -> String {
         text = format!("{text}; {clause}");
     }
     if crate::lang::can_shorten(why, &text) { text } else { why.to_owned() }
-}
-
-/// A rounded time since the start.
-pub(crate) fn moment(at: Instant) -> String {
-    short_ms(at.nanos())
 }
 
 /// Capitalizes the first letter.
@@ -367,7 +361,8 @@ mod tests {
 
     #[test]
     fn short_durations_are_not_shown_as_zero() {
-        let shown = [0, 1, 40_000, 99_999, 100_000, 5_040_000].map(short_length);
+        let shown = [0, 1, 40_000, 99_999, 100_000, 5_040_000]
+            .map(|nanos| short_length(Duration::nanos(nanos), &[]));
         assert_eq!(shown, ["0 ms", "1 ns", "40 µs", "100 µs", "0.1 ms", "5 ms"]);
     }
 

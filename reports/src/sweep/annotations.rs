@@ -97,7 +97,7 @@ pub fn markdown(sweeps: &[SweepSummary]) -> String {
     });
     let mut rows: Vec<_> = replays.chain(rows).collect();
     rows.sort_by_key(|row| row.judgment);
-    let mut out = "| test | runs | result | reason | judged |\n|---|---|---|---|---|\n".to_owned();
+    let mut out = "| test | runs | result | reason | checked |\n|---|---|---|---|---|\n".to_owned();
     for Row { result: (sign, word), name, runs, why, judged, .. } in rows {
         let [name, why] = [name, why].map(|text| text.replace('|', "\\|").replace('\n', " "));
         let _infallible = writeln!(out, "| {name} | {runs} | {sign} {word} | {why} | {judged} |");
@@ -112,9 +112,9 @@ fn shares(sweep: &SweepSummary) -> String {
     let shares = exercised.into_iter().filter_map(|tally| match sweep.judged(tally).percent {
         Some(100) => None,
         Some(percent) => Some(format!("`{}` {percent} %", tally.name)),
-        None => Some(format!("`{}` exempt", tally.name)),
+        None => Some(format!("`{}` not guaranteed", tally.name)),
     });
-    let idle = (!idle.is_empty()).then(|| format!("{} not exercised", idle.len()));
+    let idle = (!idle.is_empty()).then(|| format!("{} not checked", idle.len()));
     let parts: Vec<String> = shares.chain(idle).collect();
     if parts.is_empty() { "100 %".to_owned() } else { parts.join(", ") }
 }

@@ -96,7 +96,7 @@ fn title(sweep: &SweepSummary) -> String {
         0 if sweep.invariants.iter().all(|invariant| invariant.held > 0) => {
             format!("No violation in {}", count(sweep.seeds.run, "seed"))
         }
-        0 => "No violation; some invariants were not exercised".to_owned(),
+        0 => "No violation; some invariants were not checked".to_owned(),
         1..=3 => format!("Violated: {}", crate::story::and_list(&names)),
         n => format!("{n} invariants violated"),
     }
@@ -173,7 +173,7 @@ mod tests {
     fn the_title_states_the_result() {
         let mut sweep = sample::whole();
         sweep.violated.clear();
-        assert_eq!(title(&sweep), "No violation; some invariants were not exercised");
+        assert_eq!(title(&sweep), "No violation; some invariants were not checked");
         sweep.invariants.pop();
         assert_eq!(title(&sweep), "No violation in 30 seeds");
     }

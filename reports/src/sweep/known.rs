@@ -14,6 +14,11 @@ impl Violated {
         Self { why: format!("{}{KNOWN_LIMIT}{limit}; {allowance}", self.why), ..self }
     }
 
+    /// The message without that limit.
+    pub(super) fn message(&self) -> &str {
+        self.why.rsplit_once(KNOWN_LIMIT).map_or(&self.why, |(message, _)| message)
+    }
+
     /// The sentence about that limit, if the message has one.
     #[doc(hidden)]
     pub fn known_limit(&self) -> Option<&str> {

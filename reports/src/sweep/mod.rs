@@ -1,6 +1,7 @@
 //! Output of sweeps: JSON, terminal report, chart, JUnit and GitHub annotations.
 
 mod annotations;
+mod brief;
 mod chart;
 mod further;
 mod gaps;
@@ -18,6 +19,8 @@ mod text;
 mod unmet;
 
 pub use annotations::{annotations, markdown, notice};
+#[doc(hidden)]
+pub use brief::{at_most, brief, verdict_line};
 pub use chart::chart;
 #[doc(hidden)]
 pub use further::{Further, Overdue, late_sentence};

@@ -1,4 +1,4 @@
-//! The terminal report of a sweep.
+//! The terminal report of a sweep with `--detail full`.
 
 use std::fmt::Write;
 
@@ -52,7 +52,7 @@ pub fn terminal(sweep: &SweepSummary, styled: bool) -> String {
     out
 }
 
-fn paint(code: &str, text: &str, styled: bool) -> String {
+pub(super) fn paint(code: &str, text: &str, styled: bool) -> String {
     if styled { format!("\u{1b}[{code}m{text}\u{1b}[0m") } else { text.to_owned() }
 }
 
@@ -65,7 +65,7 @@ fn sentence_line(out: &mut String, prefix: &str, text: &str) {
     line(out, &format!("{prefix}{}", translate(text)));
 }
 
-fn line(out: &mut String, text: &str) {
+pub(super) fn line(out: &mut String, text: &str) {
     out.push_str(text.trim_end());
     out.push('\n');
 }
@@ -135,20 +135,6 @@ fn numbers(out: &mut String, sweep: &SweepSummary) {
         format!("`{invariant}` in {}, violated in {violated}: {reason}", count(*seeds, "seed"))
     });
     let operations = sweep.operations;
-    let timing = &sweep.timing;
-    let seeds = count(sweep.seeds.run, "seed");
-    let time = if sweep.is_reused() {
-        format!("{seeds}, reused from an earlier sweep; digest {}", sweep.digest)
-    } else {
-        format!(
-            "{seeds} in {} s, {} per second, {}, {} s CPU time; digest {}",
-            timing.wall_s,
-            timing.seeds_per_second,
-            count(timing.jobs, "thread"),
-            timing.cpu_s,
-            sweep.digest
-        )
-    };
     // Facts keep their names in every language.
     wrapped(out, "reached", &reached.join(", "));
     wrapped(out, "not reached", &missing.join(", "));
@@ -164,10 +150,27 @@ fn numbers(out: &mut String, sweep: &SweepSummary) {
                 operations.ok, operations.failed, operations.unknown
             ),
         ),
-        ("sweep", time),
+        ("sweep", effort(sweep)),
     ] {
         wrapped(out, name, &translate(&text));
     }
+}
+
+/// The time that the seeds took, and their digest.
+pub(super) fn effort(sweep: &SweepSummary) -> String {
+    let timing = &sweep.timing;
+    let seeds = count(sweep.seeds.run, "seed");
+    if sweep.is_reused() {
+        return format!("{seeds}, reused from an earlier sweep; digest {}", sweep.digest);
+    }
+    format!(
+        "{seeds} in {} s, {} per second, {}, {} s CPU time; digest {}",
+        timing.wall_s,
+        timing.seeds_per_second,
+        count(timing.jobs, "thread"),
+        timing.cpu_s,
+        sweep.digest
+    )
 }
 
 /// Writes a name with wrapped text; nothing without text.

@@ -1,6 +1,7 @@
 //! What a command returns: its output and its exit code.
 
 use partitura::document::Problem;
+use reports::sweep::{Judgment, verdict_line};
 
 /// The expectation is met, or the question is answered.
 pub(super) const MET: u8 = 0;
@@ -21,8 +22,20 @@ pub(crate) struct Answer {
     pub(crate) out: String,
     /// Notes, for standard error.
     pub(crate) notes: String,
+    /// The last line of standard output. It follows the notes, so that it ends a log.
+    pub(crate) verdict: String,
     /// The exit code.
     pub(crate) code: u8,
+}
+
+/// The verdict that an exit code stands for. `remark` may be empty.
+pub(super) fn verdict_of(code: u8, remark: &str) -> String {
+    let judgment = match code {
+        MET => Judgment::Met,
+        UNDECIDED => Judgment::Undecided,
+        _ => Judgment::NotMet,
+    };
+    verdict_line(judgment, remark)
 }
 
 /// An error of the operating system at a file.

@@ -170,6 +170,7 @@ pub(crate) struct RunArguments {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Detail {
+    #[value(alias = "brief")]
     Lesson,
     Full,
 }
@@ -306,6 +307,10 @@ pub(crate) struct MutantsArguments {
     /// Output format: text or json
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = MutantsFormat::Text)]
     pub(super) format: MutantsFormat,
+    /// Content of the text: brief, or full for a line about each mutant
+    #[arg(long, value_enum, value_name = "LEVEL", hide_possible_values = true)]
+    #[arg(default_value = "brief")]
+    pub(super) detail: Detail,
     /// Directory for the minimized failure of each mutant
     #[arg(long, value_name = "DIR")]
     pub(super) out: Option<PathBuf>,

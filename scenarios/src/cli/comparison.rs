@@ -16,6 +16,8 @@ use crate::compare::measure_sweep;
 
 /// Charts show at most this number of seeds: each one is run again and recorded.
 pub(super) const SEEDS_MAX: u64 = 200;
+/// Why sweeps without a result are not measured.
+pub(super) const ABORTED: &str = "a sweep has panicked, timed out or run no seed";
 /// The note for runs that cannot be measured.
 pub(super) const TOO_LONG: &str = "no comparison and no charts: a run is too long to be recorded\n";
 
@@ -78,30 +80,68 @@ fn chart_files(series: &[Series], subtitle: &str) -> Files {
     files
 }
 
-/// Writes the charts of finished sweeps. Returns a note for people.
-pub(super) fn write_charts(
-    sweeps: &[(Sweep<'_>, &[String])],
-    summaries: &[SweepSummary],
-    workers: &Workers,
-    folder: &Path,
-) -> Result<String, Problem> {
-    let n = summaries.iter().map(|it| it.seeds.run).min().unwrap_or(0).min(SEEDS_MAX);
-    if n == 0 || summaries.iter().any(|it| it.panicked.is_some() || it.timed_out.is_some()) {
-        return Ok("no charts: a sweep has panicked, timed out or run no seed\n".to_owned());
+/// The first seeds of finished sweeps, which were run again and recorded.
+pub(super) struct Sample {
+    /// One for each sweep.
+    pub(super) series: Vec<Series>,
+    /// The number of runs in each series, or why they have none.
+    pub(super) seeds: Result<u64, &'static str>,
+    pub(super) subtitle: String,
+}
+
+impl Sample {
+    /// A sample without runs.
+    pub(super) fn empty(sweeps: &[(Sweep<'_>, &[String])], why: &'static str) -> Self {
+        let has_several = scenario_names(sweeps).len() > 1;
+        let series = sweeps.iter().map(|(sweep, varied)| {
+            let prefix = if has_several { sweep.scenario.label() + " · " } else { String::new() };
+            Series { system: prefix + sweep.system, varied: varied.to_vec(), runs: Vec::new() }
+        });
+        Self { series: series.collect(), seeds: Err(why), subtitle: String::new() }
     }
+
+    /// Measures the same seeds of all sweeps.
+    pub(super) fn measure(
+        sweeps: &[(Sweep<'_>, &[String])],
+        summaries: &[SweepSummary],
+        workers: &Workers,
+    ) -> Result<Self, Problem> {
+        let mut sample = Self::empty(sweeps, ABORTED);
+        let n = summaries.iter().map(|it| it.seeds.run).min().unwrap_or(0).min(SEEDS_MAX);
+        if n == 0 || summaries.iter().any(|it| it.panicked.is_some() || it.timed_out.is_some()) {
+            return Ok(sample);
+        }
+        for ((sweep, _), series) in sweeps.iter().zip(&mut sample.series) {
+            let Some(runs) = measure_sweep(sweep, n, workers)? else {
+                return Ok(Self::empty(sweeps, "a run is too long to be recorded"));
+            };
+            series.runs = runs;
+        }
+        if workers.is_interrupted() {
+            return Ok(Self::empty(sweeps, "the sweep was interrupted"));
+        }
+        let (first, _) = &sweeps[0];
+        let is_common = |change: &&String| sweeps.iter().all(|(it, _)| it.changes.contains(change));
+        let mut names = scenario_names(sweeps);
+        names.extend(first.changes.iter().filter(is_common).cloned());
+        let subtitle = format!("Seeds {}..{} of {}", first.from, first.from + n, names.join(" "));
+        Ok(Self { seeds: Ok(n), subtitle, ..sample })
+    }
+
+    /// Writes the charts. Returns a note for people.
+    pub(super) fn write_charts(&self, folder: &Path) -> Result<String, Problem> {
+        let seeds = match self.seeds {
+            Ok(n) => count(n, "seed"),
+            Err(why) => return Ok(format!("no charts: {why}\n")),
+        };
+        let files = chart_files(&self.series, &self.subtitle);
+        files.write(folder).map_err(|error| io_problem(folder, &error))?;
+        Ok(format!("charts of {seeds}: {}\n", folder.join("charts").display()))
+    }
+}
+
+fn scenario_names(sweeps: &[(Sweep<'_>, &[String])]) -> Vec<String> {
     let mut names: Vec<String> = sweeps.iter().map(|(sweep, _)| sweep.scenario.label()).collect();
     names.dedup();
-    let mut series = Vec::new();
-    for (sweep, varied) in sweeps {
-        let Some(runs) = measure_sweep(sweep, n, workers)? else { return Ok(TOO_LONG.to_owned()) };
-        let scenario =
-            if names.len() > 1 { sweep.scenario.label() + " · " } else { String::new() };
-        series.push(Series { system: scenario + sweep.system, varied: varied.to_vec(), runs });
-    }
-    let (first, _) = &sweeps[0];
-    let is_common = |change: &&String| sweeps.iter().all(|(it, _)| it.changes.contains(change));
-    names.extend(first.changes.iter().filter(is_common).cloned());
-    let subtitle = format!("Seeds {}..{} of {}", first.from, first.from + n, names.join(" "));
-    chart_files(&series, &subtitle).write(folder).map_err(|error| io_problem(folder, &error))?;
-    Ok(format!("charts of {}: {}\n", count(n, "seed"), folder.join("charts").display()))
+    names
 }

@@ -35,6 +35,8 @@ impl Mishaps {
         }
         if !self.errors.is_empty() && [MET, UNDECIDED].contains(&answer.code) {
             answer.code = BAD_INPUT;
+            // The error must end the log.
+            answer.out += &std::mem::take(&mut answer.verdict);
         }
         answer
     }

@@ -15,6 +15,7 @@ mod engine;
 mod exports;
 mod folder;
 mod glossary;
+mod guesses;
 mod help;
 mod index;
 mod input;
@@ -124,9 +125,13 @@ fn parse(arguments: Vec<OsString>, called: &'static str) -> Result<Arguments, cl
     let wants_all_help = arguments.iter().any(|word| word == "--help-all");
     let mut command = help::grouped(command.mut_subcommands(with_old_flags), wants_all_help);
     let first = arguments.get(1).and_then(|word| word.to_str()).map(str::to_owned);
-    let matches = command
-        .try_get_matches_from_mut(arguments)
-        .map_err(|error| unexpected_word(first.as_deref(), &error).unwrap_or(error))?;
+    let parsed = command.try_get_matches_from_mut(arguments);
+    let matches = parsed.map_err(|error| {
+        let subcommand = first.as_deref().and_then(|word| command.find_subcommand(word));
+        unexpected_word(first.as_deref(), &error)
+            .or_else(|| guesses::flag_for_field(subcommand.unwrap_or(&command), &error))
+            .unwrap_or(error)
+    })?;
     Arguments::from_arg_matches(&matches).map_err(|error| error.format(&mut command))
 }
 
@@ -208,9 +213,10 @@ fn answer(arguments: Arguments) -> Result<Answer, Problem> {
 /// Returns the exit code.
 fn print(answer: &Answer) -> u8 {
     let mut out = anstream::stdout().lock();
-    let printed = out.write_all(answer.out.as_bytes()).and_then(|()| out.flush());
+    let mut write = |text: &str| out.write_all(text.as_bytes()).and_then(|()| out.flush());
+    let printed = write(&answer.out);
     print_note(&answer.notes);
-    after_printing(printed, answer.code)
+    after_printing(printed.and_then(|()| write(&answer.verdict)), answer.code)
 }
 
 /// The exit code after a write to stdout. A closed pipe is no error: `partitura list | head -1`.

@@ -1,7 +1,10 @@
-//! `--search`, which stands for a change of `chaos.search`.
+//! `--search`, which stands for a change of `chaos.search`, and what a seed has drawn.
 
 use partitura::Scenario;
 use partitura::document::Problem;
+
+use super::args::Detail;
+use crate::scenario::Randomized;
 
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(crate) struct SearchArguments {
@@ -31,4 +34,24 @@ impl SearchArguments {
     pub(super) fn where_random(&self, sets: &[String], scenario: &Scenario) -> Vec<String> {
         self.after(sets, scenario).unwrap_or_else(|_| sets.to_vec())
     }
+}
+
+/// Notes with the fields that the seed has drawn.
+pub(super) fn drawn(systems: &[Randomized], detail: Detail) -> String {
+    let mut lines = Vec::new();
+    for system in systems {
+        let name = &system.prepared.system;
+        let changes = system.changes.iter().filter(|(path, _)| path != "chaos.search");
+        if detail == Detail::Full {
+            lines.extend(changes.map(|(path, value)| match value.as_array() {
+                Some(steps) if path == "steps" => {
+                    format!("{name}: {} steps with commands or aimed faults\n", steps.len())
+                }
+                _ => format!("{name}: {path}={value}\n"),
+            }));
+        } else if changes.count() > 0 {
+            lines.push(format!("note: `--detail full` lists what the seed has drawn for {name}\n"));
+        }
+    }
+    lines.concat()
 }

@@ -54,10 +54,13 @@ pub(crate) fn measure_sweep(
     workers: &Workers,
 ) -> Result<Option<Vec<Measured>>, Problem> {
     let one = |(): &(), seed| {
-        let run = sweep
-            .of_seed(seed)
-            .ok()
-            .and_then(|(scenario, system)| measure(&scenario.into(), &system, seed));
+        let run = sweep.of_seed(seed).ok().and_then(|(scenario, system)| {
+            // A search draws a scenario of its own for each seed.
+            match system.searched(seed) {
+                Some(searched) => measure(&searched.scenario.into(), &searched.prepared, seed),
+                None => measure(&scenario.into(), &system, seed),
+            }
+        });
         let is_last = run.is_none();
         (run.map(|(_, measured)| measured), is_last)
     };

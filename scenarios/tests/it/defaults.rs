@@ -78,7 +78,7 @@ fn a_step_that_random_faults_cannot_excuse_must_have_an_effect() {
 #[test]
 fn a_single_duration_is_a_range() {
     let single = parsed(&json!({"kinds": ["crash"], "every": "500ms"}));
-    let range = parsed(&json!({"kinds": ["crash"], "every": {"min": "500ms", "max": "500ms"}}));
+    let range = parsed(&json!({"kinds": ["crash"], "every": {"min": "250ms", "max": "750ms"}}));
     assert_eq!(steps(&single, 1), steps(&range, 1));
     let problem = Scenario::parse("s.json", &with_chaos(&json!({"every": 5})).to_string());
     assert!(problem.unwrap_err().to_string().contains("`min` and `max`"));

@@ -30,6 +30,10 @@ fn ticks(process: u32) -> u64 {
 
 /// Interrupts a command that would not end. Returns its exit code and its output.
 fn interrupted(folder: &Folder, words: &str, ticks_min: u64) -> (Option<i32>, String) {
+    signaled(folder, words, ticks_min, "INT")
+}
+
+fn signaled(folder: &Folder, words: &str, ticks_min: u64, signal: &str) -> (Option<i32>, String) {
     let mut command = folder.command(words);
     let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let process = child.id();
@@ -41,7 +45,7 @@ fn interrupted(folder: &Folder, words: &str, ticks_min: u64) -> (Option<i32>, St
     while handles_interrupt(process) && ticks(process) < at_start + ticks_min {
         pause();
     }
-    let signal = format!("kill -s INT {process}");
+    let signal = format!("kill -s {signal} {process}");
     assert!(Command::new("sh").args(["-c", &signal]).status().unwrap().success());
     let output = child.wait_with_output().unwrap();
     (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
@@ -69,6 +73,15 @@ fn a_search_without_a_failure_is_undecided() {
         let (code, text) = interrupted(&folder, &format!("{words} --jobs 1"), TICKS_MIN);
         assert!(code == Some(3) && text.contains("interrupted"), "{words}: {code:?}: {text}");
     }
+}
+
+#[test]
+fn sigterm_leaves_the_result_so_far() {
+    let folder = Folder::new("terminate");
+    let words = "sweep raft-chaos --seeds 0..100000000 --jobs 1 --out out";
+    let (code, text) = signaled(&folder, words, TICKS_MIN, "TERM");
+    assert!(code == Some(3) && text.contains("interrupted"), "{code:?}: {text}");
+    assert!(folder.0.join("out/summary.json").is_file());
 }
 
 #[test]

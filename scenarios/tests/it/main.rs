@@ -10,6 +10,7 @@ mod mutation;
 mod rewording;
 mod search;
 mod selection;
+mod short_answers;
 mod told;
 
 mod acceptance;
@@ -35,6 +36,7 @@ mod every_step;
 mod exemptions;
 mod explore;
 mod figures;
+mod first_guesses;
 mod first_steps;
 mod followed;
 #[cfg(fuzzing)]
@@ -93,6 +95,7 @@ mod topology;
 mod true_words;
 mod unjudged;
 mod unwritable;
+mod vary;
 mod verdicts;
 mod verify;
 mod what_if;

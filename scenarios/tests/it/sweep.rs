@@ -288,7 +288,6 @@ fn violations_are_annotated_on_github() {
 fn invalid_input_is_refused_and_writes_no_files() {
     let folder = with_chaos("bad");
     let cases = [
-        ("sweep chaos.json", "--seeds"),
         ("sweep --seeds 3", "SCENARIO"),
         ("sweep chaos.json --seeds 3..3", "empty"),
         ("sweep chaos.json --seeds -3..3", "not a seed"),

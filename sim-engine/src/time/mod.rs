@@ -1,6 +1,7 @@
 //! Simulated time in whole nanoseconds.
 
 mod reading;
+mod spoken;
 
 use std::borrow::Cow;
 use std::fmt;

@@ -57,7 +57,7 @@ pub(super) fn comparison(now: &SweepSummary, baseline: &[SweepSummary]) -> (Stri
     (html, has_worsened)
 }
 
-/// True if an invariant is no longer exercised, or violated more often.
+/// True if an invariant is no longer checked, or violated more often.
 fn is_worse(old: Cell, new: Cell) -> bool {
     let is_lost = old.seeds() > 0 && new.seeds() == 0;
     is_lost || (new.violated > 0 && (old.violated == 0 || new.exceeds(old)))
@@ -65,7 +65,7 @@ fn is_worse(old: Cell, new: Cell) -> bool {
 
 fn change(old: Cell, new: Cell) -> Option<&'static str> {
     Some(match (old.violated, new.violated) {
-        _ if old.seeds() > 0 && new.seeds() == 0 => "✕ no longer exercised",
+        _ if old.seeds() > 0 && new.seeds() == 0 => "✕ no longer checked",
         (0, 0) => return None,
         (0, _) => "✕ newly violated",
         (_, 0) => "no longer violated",

@@ -57,6 +57,15 @@ pub fn sweep_page(
     page(&title, include_str!("../../../web/sweep.css"), &body)
 }
 
+/// Puts the chart of the varied values, at this path, at the beginning of a [`sweep_page`].
+pub fn with_chart_of_values(report: &str, path: &str) -> String {
+    let path = escaped(path);
+    let title = translated("What each value costs");
+    let image = format!("<img src=\"./{path}\" alt=\"{title}\">");
+    let beginning = format!("<main>\n<a class=\"chart\" href=\"./{path}\">{image}</a>\n");
+    report.replacen("<main>\n", &beginning, 1)
+}
+
 fn heading(judgment: Judgment, name: &str) -> String {
     let (sign, class) = judgment.words();
     format!("<h2 class=\"{class}\">{sign} {}</h2>", escaped(name))
@@ -150,7 +159,14 @@ fn invariants(sweep: &SweepSummary) -> String {
         let fails = sweep.violated.iter().any(|own| own.invariant == it.name && !own.expected);
         (fails, cells.collect())
     });
-    let head =
-        ["invariant", "held", "violated", "not exercised", "undecided", "suspended", "judged"];
+    let head = [
+        "invariant",
+        "held",
+        "violated",
+        "nothing to check",
+        "undecided",
+        "no guarantee",
+        "checked",
+    ];
     table(&head, rows)
 }

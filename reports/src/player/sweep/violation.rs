@@ -101,5 +101,5 @@ fn faults(sweep: &SweepSummary, invariant: &InvariantTally) -> String {
     }
     let all = count(invariant.violated, "violation");
     let seeds = count(invariant.held + invariant.violated, "seed");
-    paragraph(&format!("The invariant was exercised in {seeds}, with {all} in all:")) + &table
+    paragraph(&format!("The invariant was checked in {seeds}, with {all} in all:")) + &table
 }

@@ -1,6 +1,7 @@
 //! `--set PATH=VALUE`: changes a field of a document before it is typed.
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
+use sim_engine::Duration;
 
 use crate::document::{
     Complaint, Document, Editor, Path, Problem, nearest, quoted, split, suggest, value_of,
@@ -9,8 +10,13 @@ use crate::file::{Change, FIELDS};
 
 /// Short paths that stand for longer ones.
 const SHORT: [&str; 1] = ["config"];
+/// The fields of `network`, which people look for at the top.
+const OF_NETWORK: [&str; 3] = ["delay", "loss", "duplication"];
+/// The lists of names, which may be written as `crash,partition`.
+const LISTS: [&str; 5] =
+    ["chaos.kinds", "expect.violates", "expect.may-violate", "expect.reaches", "expect.never"];
 
-/// Applies `PATH=VALUE`. A value that is not JSON is a string.
+/// Applies `PATH=VALUE`. A value that is not JSON is a list of names, a range or a string.
 /// `owner` precedes the path: `variants.2.`.
 pub(crate) fn set_words_in(
     document: &mut Document,
@@ -28,9 +34,22 @@ pub(crate) fn set_words_in(
             // In a plain text, `//` begins no comment.
             value_of(value).filter(|value| value.is_array() || value.is_object())
         })
-        .unwrap_or_else(|| Value::String(value.to_owned()));
+        .unwrap_or_else(|| plain_value(path.trim(), value));
     let change = Change { path: path.trim().to_owned(), value }.in_current_format(&document.value);
     set(document, &format!("{owner}{}", change.path), &change.value, &Editor::Flag(origin))
+}
+
+/// The value of a text that is not JSON.
+fn plain_value(path: &str, text: &str) -> Value {
+    // Brackets are JSON whose quotes the shell has removed.
+    if LISTS.contains(&path) && !text.starts_with('[') {
+        return text.split(',').map(str::trim).collect();
+    }
+    let is_duration = |end: &str| end.parse::<Duration>().is_ok();
+    match text.split_once("..") {
+        Some((min, max)) if is_duration(min) && is_duration(max) => json!({"min": min, "max": max}),
+        Some(_) | None => Value::from(text),
+    }
 }
 
 /// Sets the value at `path`; `editor` is the source of the change.
@@ -96,6 +115,9 @@ fn full_paths(document: &Value, path: &str, value: &Value) -> Result<Vec<Vec<Str
                 &Path::root().key(first),
                 format!("a scenario has no field `{first}`"),
             );
+            if OF_NETWORK.contains(&first) {
+                return Err(complaint.hint(format!("did you mean `network.{path}`?")));
+            }
             let known = FIELDS.into_iter().chain(SHORT);
             let as_setting = format!("a setting of the protocol is `config.{path}`");
             let is_typo = nearest(first, known.clone()).is_some();

@@ -264,6 +264,8 @@ fn with_dotted_keys(object: Object) -> Object {
 
 /// Returns `true` if a field has the name and the form of a setting.
 fn is_ours(key: &str, spelling: &Spelling, value: &Value) -> bool {
+    // A text for such a setting is in the form of the option: `1s` for a range of timeouts.
+    let is_no_text = |converted: &Value| converted.is_number() || converted.is_object();
     key == spelling.field()
         && match (value, spelling.unit) {
             // Our name has our unit: 85 for `renewal_percent`, where the option has 0.85.
@@ -279,8 +281,7 @@ fn is_ours(key: &str, spelling: &Spelling, value: &Value) -> bool {
             // `1m` is a size here.
             (Value::String(_), Unit::Bytes) => false,
             (Value::String(text), Unit::Custom(convert))
-                if convert(text)
-                    .is_ok_and(|all| all.iter().any(|(_, value)| value.is_number())) =>
+                if convert(text).is_ok_and(|all| all.iter().any(|(_, it)| is_no_text(it))) =>
             {
                 false
             }

@@ -19,7 +19,7 @@ pub struct Explored {
     pub total: Tally,
     /// The number of runs without a fault, with one, and so on.
     pub runs: Vec<u64>,
-    /// The invariants that no run has judged.
+    /// The invariants that no run has checked.
     pub unjudged: Vec<&'static str>,
     seed: u64,
     faults: u8,
@@ -89,14 +89,14 @@ impl Explored {
         if self.total.runs == 0 && !self.total.is_cut_short {
             open.push("this part has no run; use fewer parts".to_owned());
         } else if self.total.judged == 0 {
-            open.push("no run has judged an invariant".to_owned());
+            open.push("no run has checked an invariant".to_owned());
         } else if !self.not_held().is_empty() {
             open.push(format!("`expect.holds` requires {}", quoted(&self.not_held())));
         }
         open
     }
 
-    /// The invariants of `expect.holds` that no run has judged.
+    /// The invariants of `expect.holds` that no run has checked.
     fn not_held(&self) -> Vec<&str> {
         let required = self.expectation.holds().iter().map(String::as_str);
         required.filter(|name| self.unjudged.contains(name)).collect()
@@ -112,7 +112,7 @@ impl Explored {
     fn reservations(&self) -> Vec<String> {
         let mut clauses = Vec::new();
         if !self.not_held().is_empty() {
-            clauses.push(format!("none has judged {}", quoted(&self.not_held())));
+            clauses.push(format!("none has checked {}", quoted(&self.not_held())));
         }
         if !self.not_violated().is_empty() {
             let names = quoted(&self.not_violated());
@@ -120,7 +120,7 @@ impl Explored {
         }
         let suspensions = self.liveness.iter().filter_map(|name| self.total.suspended.get(name));
         if let Some(most) = suspensions.max().filter(|most| **most > self.total.runs / 2) {
-            clauses.push(format!("liveness was suspended in {}", grouped(*most)));
+            clauses.push(format!("liveness was not checked in {}", grouped(*most)));
         }
         clauses
     }
@@ -201,14 +201,14 @@ impl Explored {
             ("skipped", skipped),
         ];
         if !self.unjudged.is_empty() {
-            notes.push(("not judged", self.unjudged.join(", ")));
+            notes.push(("not checked", self.unjudged.join(", ")));
         }
         let suspended = self.total.suspended.iter();
         let suspended: Vec<String> =
             suspended.map(|(name, number)| format!("{name} in {}", runs(*number))).collect();
         if !suspended.is_empty() {
             let why = "the faults exceed what they tolerate";
-            notes.push(("suspended", format!("{}: {why}", suspended.join(", "))));
+            notes.push(("no guarantee", format!("{}: {why}", suspended.join(", "))));
         }
         notes
     }

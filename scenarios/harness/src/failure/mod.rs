@@ -21,7 +21,7 @@ mod why;
 mod without_chance;
 
 pub use folder::{Contents, Skipped, entries};
-pub use mutants::{Stage, Verdict, hunt, stages};
+pub use mutants::{Repeat, Stage, Verdict, catch, hunt, stages};
 pub(crate) use of_test::{CARGO_TEST, REPLAY, replay_command};
 pub use origin::Followed;
 pub use recheck::{Finding, Recheck, recheck};

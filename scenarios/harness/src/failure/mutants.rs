@@ -111,6 +111,21 @@ pub fn hunt(
     workers: &Workers,
     command: &dyn Fn(&Scenario, &str, u64) -> String,
 ) -> Result<Verdict, Problem> {
+    catch(protocol, info, stages, (from, to), workers, Some(command))
+}
+
+/// Returns the command that repeats a seed of a scenario and system.
+pub type Repeat<'c> = &'c dyn Fn(&Scenario, &str, u64) -> String;
+
+/// Like [`hunt`]. Without a `command` there is no minimized run, which takes most of the time.
+pub fn catch(
+    protocol: &'static str,
+    info: &MutantInfo,
+    stages: &[Stage],
+    (from, to): (u64, u64),
+    workers: &Workers,
+    command: Option<Repeat<'_>>,
+) -> Result<Verdict, Problem> {
     let began = Clock::now();
     let stages = stages_of(info, stages);
     let n = u64::try_from(stages.len()).unwrap_or(u64::MAX);
@@ -154,14 +169,16 @@ pub fn hunt(
         return Ok(Verdict { undeclared: names.into_iter().collect(), ..verdict });
     };
     let seed = from + offset;
-    let command = command(&stage.scenario, &stage.system, seed);
-    let minimized = guarded(|| {
-        let prepared = stage.prepare(info)?;
-        let failure = Failure::of(&stage.scenario, &prepared, seed, &declared[0], command)?;
-        Ok(shrink(&failure, workers)?.failure)
-    });
-    verdict.problem = minimized.as_ref().err().cloned();
-    verdict.failure = minimized.ok();
+    if let Some(command) = command {
+        let command = command(&stage.scenario, &stage.system, seed);
+        let minimized = guarded(|| {
+            let prepared = stage.prepare(info)?;
+            let failure = Failure::of(&stage.scenario, &prepared, seed, &declared[0], command)?;
+            Ok(shrink(&failure, workers)?.failure)
+        });
+        verdict.problem = minimized.as_ref().err().cloned();
+        verdict.failure = minimized.ok();
+    }
     verdict.shrunk_steps = verdict.failure.as_ref().map(|failure| failure.size().steps);
     verdict.seed = Some(seed.to_string());
     verdict.scenario = Some(stage.scenario.label());

@@ -205,7 +205,7 @@ impl Recheck {
             return None;
         }
         let mut parts = vec![if *held + *limited == 0 {
-            format!("none of {searched} nearby runs judged `{name}`")
+            format!("none of {searched} nearby runs checked `{name}`")
         } else {
             format!("`{name}` held in {held} of {searched} nearby runs")
         }];
@@ -259,12 +259,12 @@ impl Recheck {
                 format!("`{name}` is undecided: the run stopped at the limit of events")
             }
             Finding::NotJudged(Status::Suspended) => {
-                format!("`{name}` is suspended: no run judged it")
+                format!("`{name}` was not checked: the faults guarantee nothing")
             }
             Finding::NotJudged(Status::Undecided) => {
                 format!("`{name}` is undecided: {WHY_UNDECIDED}")
             }
-            Finding::NotJudged(_) => format!("`{name}` was not exercised: no run judged it"),
+            Finding::NotJudged(_) => format!("`{name}` was not checked: nothing to check"),
             Finding::Held if self.limited > 0 || self.recorded.accepts_limits() => {
                 format!("`{name}` is violated in no run, known limits apart")
             }

@@ -45,6 +45,8 @@ pub(crate) struct Line {
     pub(crate) may_miss: bool,
     /// True if a random fault can come first. A sweep still demands an effect in some seed.
     pub(crate) may_be_forestalled: bool,
+    /// True if it has an effect whenever there is a leader.
+    pub(crate) crashes_leader: bool,
 }
 
 impl Line {
@@ -297,8 +299,9 @@ fn judge_steps(expectation: &Expectation, outcome: &Outcome, unmet: &mut Vec<Str
     for Line { index, kind, .. } in own(&outcome.steps_not_executed) {
         unmet.push(format!("`steps[{index}]` (`{kind}`) was not executed"));
     }
-    for Line { index, kind, .. } in own(&outcome.steps_without_effect) {
-        unmet.push(format!("`steps[{index}]` (`{kind}`) had no effect"));
+    for Line { index, kind, crashes_leader, .. } in own(&outcome.steps_without_effect) {
+        let why = if crashes_leader { ": there was no leader at that time" } else { "" };
+        unmet.push(format!("`steps[{index}]` (`{kind}`) had no effect{why}"));
     }
     for fault in outcome.faults.iter().filter(|fault| fault.injected > 0 && fault.effective == 0) {
         // A recovery action without effect is reported as a step above.

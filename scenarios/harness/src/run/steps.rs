@@ -45,9 +45,15 @@ pub(crate) fn plan_steps(file: &ScenarioFile, system: &str, names: &Names<'_>) -
         planned.steps.push(plan_step(step, names, &mut bound, &path)?);
         planned.subjects.push(subjects::of_step(step, names, &path)?);
         let kind = step.action.kind();
-        planned.lines.push(Line { index, kind, may_miss: step.may_miss, may_be_forestalled });
+        let may_miss = step.may_miss;
+        let crashes_leader = kind == "crash" && selects_leader(&step.action);
+        planned.lines.push(Line { index, kind, may_miss, may_be_forestalled, crashes_leader });
     }
     Ok(planned)
+}
+
+fn selects_leader(action: &ActionFile) -> bool {
+    serde_json::to_string(action).is_ok_and(|text| text.contains(r#""leader""#))
 }
 
 /// The indexes of the planned steps that restart nodes with new addresses.

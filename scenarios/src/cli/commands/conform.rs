@@ -127,7 +127,7 @@ fn text(one: &Conformity) -> String {
     }
     for line in &one.violations {
         let sign = if line.exemption.is_some() { " " } else { "✕" };
-        let limit = line.exemption.map(|reason| format!("; exempt: {reason}"));
+        let limit = line.exemption.map(|reason| format!("; known limit: {reason}"));
         let _infallible = writeln!(
             out,
             "  {sign} `{}` is violated in {} of {} runs, first in seed {}: {}{}",

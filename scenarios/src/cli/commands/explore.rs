@@ -271,7 +271,7 @@ impl Done<'_> {
         for (mut heading, note) in explored.notes().into_iter().chain([time]) {
             // A bare list of names fits no template.
             let note = match heading {
-                "not judged" => invariant_titles(&explored.unjudged),
+                "not checked" => invariant_titles(&explored.unjudged),
                 _ => translate(&note).into_owned(),
             };
             for line in wrap_columns(&note, NOTE_COLUMNS) {

@@ -60,7 +60,7 @@ pub(crate) fn answer(arguments: &GalleryArguments) -> Result<Answer, Problem> {
     built.files.write(folder).map_err(|error| io_problem(folder, &error))?;
     let out = format!("{}\n", folder.join("index.html").display());
     let code = if built.has_unmet { UNMET } else { MET };
-    Ok(Answer { out, notes: built.notes, code })
+    Ok(Answer { out, notes: built.notes, code, ..Answer::default() })
 }
 
 fn build(

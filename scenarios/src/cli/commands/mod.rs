@@ -27,6 +27,7 @@ mod sweep_report;
 pub(crate) mod test;
 pub(crate) mod untranslated;
 pub(super) mod upgrade;
+mod vary;
 mod verdict;
 pub(crate) mod verify;
 pub(crate) mod why;

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use indicatif::{ProgressBar, ProgressStyle};
 use partitura::Scenario;
 use partitura::document::{Problem, suggest};
-use partitura::failure::{Stage, Verdict, hunt};
+use partitura::failure::{Repeat, Stage, Verdict, catch};
 use partitura::run::Entry;
 use partitura::sweep::panics_are_results;
 use reports::sweep::count;
@@ -13,8 +13,8 @@ use serde::Serialize;
 
 use crate::catalog;
 use crate::cli::advice;
-use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
-use crate::cli::args::{MutantsArguments, MutantsFormat};
+use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem, verdict_of};
+use crate::cli::args::{Detail, MutantsArguments, MutantsFormat};
 use crate::cli::command::{changes, command};
 use crate::cli::files::Files;
 use crate::cli::mishaps::Mishaps;
@@ -41,6 +41,9 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
     advice::before_runs(runs);
     let bar = crate::cli::progress::add(progress(mutants));
     let workers = interrupt::workers(arguments.jobs);
+    let is_text = arguments.format == MutantsFormat::Text;
+    let is_brief = is_text && arguments.detail != Detail::Full;
+    let minimizes = !is_brief || arguments.out.is_some();
     let mut verdicts = Vec::new();
     'search: for (entry, stages) in selection {
         for info in entry.mutants {
@@ -51,7 +54,8 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
                 format!("{} --seed {seed}", command(scenario, &changes))
             };
             let seeds = (seeds.from, seeds.to);
-            let verdict = hunt(entry.name, info, &stages, seeds, &workers, &repeat)?;
+            let repeat = minimizes.then_some::<Repeat<'_>>(&repeat);
+            let verdict = catch(entry.name, info, &stages, seeds, &workers, repeat)?;
             // A mutant that has not had all its seeds has not survived them.
             if workers.is_interrupted() && !verdict.caught {
                 break 'search;
@@ -71,6 +75,7 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
         mishaps.keep(written.map_err(|error| io_problem(folder, &error)));
     }
     let out = match arguments.format {
+        MutantsFormat::Text if is_brief => brief(&verdicts),
         MutantsFormat::Text => text(&verdicts),
         MutantsFormat::Markdown => markdown(&verdicts),
         MutantsFormat::Json => {
@@ -83,7 +88,8 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
         mishaps.note(&format!("note: interrupted after {} of {mutants} mutants\n", verdicts.len()));
         code = if is_right { UNDECIDED } else { UNMET };
     }
-    Ok(mishaps.report(Answer { out, code, ..Answer::default() }))
+    let verdict = if is_text { verdict_of(code, &score(&verdicts)) } else { String::new() };
+    Ok(mishaps.report(Answer { out, verdict, code, ..Answer::default() }))
 }
 
 /// A progress bar on stderr, if that is a terminal.
@@ -141,6 +147,40 @@ fn entries(name: Option<&str>) -> Result<Vec<&'static Entry>, Problem> {
         Some(entry) => Ok(vec![entry]),
         None => Err(Problem::new(format!("unknown protocol `{name}`")).hint(suggest(name, known))),
     }
+}
+
+/// No scenario can catch an equivalent mutant, so those do not count.
+fn score(verdicts: &[Verdict]) -> String {
+    let bugs: Vec<_> = verdicts.iter().filter(|one| one.reason.is_none()).collect();
+    let caught = bugs.iter().filter(|one| one.caught).count();
+    format!("{caught} of {} mutants caught", bugs.len())
+}
+
+/// The mutants with a wrong result, by protocol.
+fn brief(verdicts: &[Verdict]) -> String {
+    const LINES_MAX: usize = 26;
+    let mut lines = Vec::new();
+    for all in verdicts.chunk_by(|one, other| one.protocol == other.protocol) {
+        for caught in [false, true] {
+            let wrong: Vec<_> =
+                all.iter().filter(|it| !it.is_right() && it.caught == caught).collect();
+            let Some(first) = wrong.first() else { continue };
+            let what = if caught {
+                "caught although equivalent".to_owned()
+            } else {
+                format!("not caught in {}", count(first.seeds, "seed"))
+            };
+            let names: Vec<&str> = wrong.iter().map(|one| one.name).collect();
+            let text = format!("✕ {}, {what}: {}", first.protocol, names.join(", "));
+            lines.extend(output::wrapped(&text, 2).lines().map(str::to_owned));
+        }
+    }
+    if lines.is_empty() {
+        return String::new();
+    }
+    let explain = reports::program::as_called("partitura explain MUTANT");
+    let hint = format!("Some need other settings, faults or `--search wide`; see `{explain}`.");
+    format!("{}\n{hint}\n", reports::sweep::at_most(lines, LINES_MAX).join("\n"))
 }
 
 fn text(verdicts: &[Verdict]) -> String {

@@ -14,7 +14,7 @@ use reports::lang::translate;
 use reports::program::{PROGRAM, as_called};
 use reports::sweep::Judgment;
 
-use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
+use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem, verdict_of};
 use crate::cli::args::{Detail, Format, Preset};
 use crate::cli::commands::run::{drawn_as, report_of};
 use crate::cli::commands::run_files::{locate_engine, name_files, write_files};
@@ -104,18 +104,27 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
     mishaps.note(&changes_since(arguments, &failure));
     let code = conclude(arguments, &recheck, &mut mishaps)?;
     let sentences = recheck.sentences();
+    let mut verdict = String::new();
     let (out, notes) = match (exported, arguments.format) {
         (Some(exported), _) => (exported, sentences.join("\n") + "\n"),
         (None, Format::Json) => (output::outcomes(&reports), sentences.join("\n") + "\n"),
         (None, Format::Text) => {
             let mut text = output::text(&reports[0]) + "\n";
-            for sentence in &sentences {
+            let (conclusion, earlier) = sentences.split_last().expect("a replay has a conclusion");
+            for sentence in earlier {
                 let _infallible = writeln!(text, "{}", translate(sentence));
             }
+            verdict = match &recheck.finding {
+                // The report above has its time and its message.
+                Finding::Again(run) if arguments.detail != Detail::Full => {
+                    verdict_of(code, &format!("`{}` is violated again", run.invariant))
+                }
+                _ => verdict_of(code, conclusion),
+            };
             (text, String::new())
         }
     };
-    Ok(mishaps.report(Answer { out, notes, code }))
+    Ok(mishaps.report(Answer { out, notes, verdict, code }))
 }
 
 /// The hint that `test` would replay another run than the stored one.

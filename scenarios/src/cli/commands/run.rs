@@ -11,13 +11,14 @@ use reports::program::{PROGRAM, as_called};
 use reports::{Report, Story};
 use sim_engine::Stopped;
 
-use crate::cli::answer::{Answer, MET, OUR_BUG, UNDECIDED, UNMET};
+use crate::cli::answer::{Answer, MET, OUR_BUG, UNDECIDED, UNMET, verdict_of};
 use crate::cli::args::{Detail, Format as Printed, Preset, RunArguments};
 use crate::cli::column::Column;
 use crate::cli::commands::contrast::contrast;
 use crate::cli::commands::run_files::locate_engine;
 use crate::cli::commands::runs::Runs;
 use crate::cli::exports::{Kind, draft_exports, exports};
+use crate::cli::guesses::{self, Wanted};
 use crate::cli::{
     captions, command, comparison, engine, folder, input, limit, output, panic, premise, progress,
     proved_waits, unjudged,
@@ -32,14 +33,20 @@ pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
         let hint = format!("`{PROGRAM} list` lists scenarios; `{PROGRAM} split-brain` runs one");
         return Err(Problem::new("no scenario is given").hint(hint));
     };
-    let original =
-        input::scenario(argument).map_err(|problem| suggest_command(argument, problem))?;
+    let chosen = guesses::scenario(argument, Wanted::FirstLesson);
+    let name = chosen.unwrap_or(argument);
+    let original = input::scenario(name).map_err(|problem| suggest_command(name, problem))?;
     let sets = arguments.search.after(&arguments.sets, &original)?;
     let arguments = &RunArguments { sets, ..arguments.clone() };
     let scenario = original.clone().with_sets(&arguments.sets)?;
     // A mutant lacks a rule that the texts may rely on.
     let has_texts = arguments.mutant.is_none() && premise::holds(&original, &scenario);
-    answer_for(&scenario, arguments, has_texts)
+    let mut answer = answer_for(&scenario, arguments, has_texts)?;
+    if let Some(chosen) = chosen {
+        let _language = arguments.language.load()?.enter(None);
+        answer.notes.insert_str(0, &guesses::note(argument, chosen));
+    }
+    Ok(answer)
 }
 
 /// Runs a scenario that has its changes. `has_texts` is false if these have outdated its texts.
@@ -65,7 +72,9 @@ pub(super) fn answer_for(
         Err(problem) => return Err(problem),
     };
     let out = exported.unwrap_or_else(|| runs.print(&stories, &measured));
-    let notes = drawn(&runs.systems) + &notes(&runs.reports, arguments) + too_long;
+    let notes = crate::cli::search::drawn(&runs.systems, arguments.detail)
+        + &notes(&runs.reports, arguments)
+        + too_long;
     let mut notes = notes + &advice(scenario, &runs.reports, arguments, has_texts);
     notes.extend(runs.columns.iter().map(Column::note));
     for (system, report) in runs.systems.iter().zip(&runs.reports) {
@@ -76,7 +85,8 @@ pub(super) fn answer_for(
             notes += &unjudged::of_run(system, &report.outcome);
         }
     }
-    Ok(with_results(Answer { out, notes, code }, &runs.systems, arguments))
+    let verdict = if is_in_words(arguments) { verdict_of(code, "") } else { String::new() };
+    Ok(with_results(Answer { out, notes, verdict, code }, &runs.systems, arguments))
 }
 
 /// Checks that the exports fit the systems. Returns true if one of them is a picture.
@@ -220,23 +230,6 @@ fn suggest_command(word: &str, problem: Problem) -> Problem {
         }
         Some(_) | None => problem,
     }
-}
-
-/// The settings that the seed has drawn, for people.
-fn drawn(systems: &[Randomized]) -> String {
-    let mut out = String::new();
-    for system in systems.iter().filter(|system| !system.changes.is_empty()) {
-        for (path, value) in system.changes.iter().filter(|(path, _)| path != "chaos.search") {
-            let change = match value.as_array() {
-                Some(steps) if path == "steps" => {
-                    format!("{} steps with commands or aimed faults", steps.len())
-                }
-                _ => format!("{path}={value}"),
-            };
-            let _infallible = writeln!(out, "{}: {change}", system.prepared.system);
-        }
-    }
-    out
 }
 
 pub(super) fn prepared(

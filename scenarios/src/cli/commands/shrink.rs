@@ -90,7 +90,7 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
             in_words(&failure, dropped_mutant, &time, is_written.then_some(&file))?
         }
     };
-    Ok(mishaps.report(Answer { out, notes, code: MET }))
+    Ok(mishaps.report(Answer { out, notes, code: MET, ..Answer::default() }))
 }
 
 /// The failure to minimize, if the argument is a failure file.

@@ -11,8 +11,8 @@ use reports::sweep;
 use reports::sweep::{FORMAT, Judgment, Seeds, SweepSummary, replayed};
 use serde_json::Value;
 
-use crate::cli::answer::{Answer, MET, OUR_BUG, UNDECIDED, UNMET, io_problem};
-use crate::cli::args::Format;
+use crate::cli::answer::{Answer, MET, OUR_BUG, UNDECIDED, UNMET, io_problem, verdict_of};
+use crate::cli::args::{Detail, Format};
 use crate::cli::commands::verdict::Verdict;
 use crate::cli::mishaps::Mishaps;
 use crate::cli::old_summary::OLD_FORMAT;
@@ -30,6 +30,10 @@ pub(super) struct Printing {
     /// Exit with 0 if `--budget` has left seeds out, and the others have shown all that is expected
     #[arg(long)]
     allow_unfinished: bool,
+    /// Content of the text: brief, or full for each invariant, fact and fault
+    #[arg(long, value_enum, value_name = "LEVEL", hide_possible_values = true)]
+    #[arg(default_value = "brief")]
+    pub(super) detail: Detail,
     /// Output format: text or json
     #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
     pub(super) format: Format,
@@ -72,6 +76,11 @@ impl Printing {
     /// The exit code. Adds the notes that it needs.
     pub(super) fn code(&self, swept: &Swept, mishaps: &mut Mishaps) -> u8 {
         swept.note_reasons(&SweepSummary::awaits_merge, mishaps);
+        if self.detail == Detail::Full {
+            for ((label, invariant), rows) in &swept.rows {
+                mishaps.note(&format!("\n{label} · {invariant}\n{rows}\n"));
+            }
+        }
         if swept.is_interrupted {
             mishaps.note(interrupt::NOTE);
         }
@@ -222,18 +231,42 @@ pub(super) fn printed(
 ) -> Answer {
     let located = &locate_failures(&swept.explained(), folders);
     let notes = printing.report_to_ci(located, &swept.rows, &mut mishaps);
-    let out = match printing.format {
-        Format::Json => {
-            swept.note_reasons(&|summary| !summary.awaits_merge(), &mut mishaps);
-            json(&swept.summaries)
-        }
-        Format::Text if located.len() > printed_max || replayed(located).next().is_some() => {
-            Verdict::of(located).text()
-        }
-        Format::Text => located.iter().map(output::sweep).collect::<Vec<_>>().join("\n"),
-    };
     let code = printing.code(swept, &mut mishaps);
-    mishaps.report(Answer { out, notes, code })
+    let mut answer = Answer { notes, code, ..Answer::default() };
+    if printing.format == Format::Json {
+        swept.note_reasons(&|summary| !summary.awaits_merge(), &mut mishaps);
+        answer.out = json(&swept.summaries);
+        return mishaps.report(answer);
+    }
+    let is_listed = located.len() <= printed_max && replayed(located).next().is_none();
+    match (located.as_slice(), printing.detail) {
+        (_, Detail::Full) if is_listed => {
+            answer.out = located.iter().map(output::sweep).collect::<Vec<_>>().join("\n");
+            answer.verdict = Verdict::of(located).closing_line();
+        }
+        ([one], Detail::Lesson) if is_listed => {
+            answer.out = sweep::brief(one);
+            answer.verdict = if one.awaits_merge() {
+                verdict_of(UNDECIDED, "decided by `merge`")
+            } else if one.is_undecided() {
+                verdict_of(UNDECIDED, "")
+            } else {
+                verdict_of(code, "`--detail full` lists each invariant")
+            };
+        }
+        (all, detail) => {
+            let verdict = Verdict::of(all);
+            answer.out = all.iter().filter(|_| is_listed).map(digest_line).collect();
+            answer.out += &verdict.text(detail);
+            answer.verdict = verdict.closing_line();
+        }
+    }
+    mishaps.report(answer)
+}
+
+fn digest_line(summary: &SweepSummary) -> String {
+    let digest = format!("digest {}", summary.digest);
+    format!("  {} · {}\n", summary.label(), reports::lang::translate(&digest))
 }
 
 /// The same summaries with paths of failure files from the current directory.

@@ -10,14 +10,18 @@ use reports::sweep::SweepSummary;
 
 use crate::cli::account::Account;
 use crate::cli::answer::Answer;
+use crate::cli::args::{Detail, Format};
 use crate::cli::commands::plan::{Case, Limits, Plan, label, sweeps};
-use crate::cli::commands::summaries::{Printing, printed};
+use crate::cli::commands::summaries::{Printing, locate_failures, printed};
+use crate::cli::commands::vary;
+use crate::cli::comparison::{ABORTED, Sample};
+use crate::cli::guesses::{self, Wanted};
 use crate::cli::language::LanguageArguments;
 use crate::cli::mishaps::Mishaps;
 use crate::cli::names::{MutantName, ScenarioName};
 use crate::cli::ranges::SeedRange;
 use crate::cli::search::SearchArguments;
-use crate::cli::{charts, comparison, folder};
+use crate::cli::{charts, folder, interrupt};
 
 /// More sweeps than this are printed as one verdict.
 const PRINTED_MAX: usize = 32;
@@ -25,12 +29,12 @@ const PRINTED_MAX: usize = 32;
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(crate) struct SweepArguments {
-    /// Scenarios: NAME, NAME@VARIANT, a file or a folder
+    /// Scenarios: NAME, NAME@VARIANT, a file, a folder, or a system such as raft
     #[arg(value_name = "SCENARIO", required = true)]
     #[arg(value_parser = ScenarioName, hide_possible_values = true)]
     names: Vec<String>,
     /// Seeds from A to B-1; N means 0..N
-    #[arg(long, value_name = "A..B", allow_hyphen_values = true)]
+    #[arg(long, value_name = "A..B", allow_hyphen_values = true, default_value = "0..100")]
     seeds: SeedRange,
     #[command(flatten)]
     limits: Limits,
@@ -84,17 +88,57 @@ pub(crate) fn answer(arguments: &SweepArguments) -> Result<Answer, Problem> {
         account.settle();
         mishaps.note(&account.text());
     }
+    for name in arguments.names.iter().filter(|name| !is_folder(name)) {
+        if let Some(chosen) = guesses::scenario(name, Wanted::RandomFaults) {
+            mishaps.note(&guesses::note(name, chosen));
+        }
+    }
     let swept = plan.run(folder.as_deref(), &baseline, &mut mishaps)?;
-    let runs_all = limits.is_whole() && limits.budget.is_none();
+    let summaries = &swept.summaries;
+    let has_table = !arguments.vary.is_empty() && arguments.printing.format == Format::Text;
+    let has_charts = folder.is_some() && (arguments.charts || !arguments.vary.is_empty());
+    let sample = (has_table || has_charts)
+        .then(|| measure(arguments, &plan, summaries, &mut mishaps))
+        .transpose()?;
     if let Some(folder) = &folder
-        && (arguments.charts || runs_all)
+        && may_repeat_seeds(arguments)
         && !swept.is_interrupted
     {
-        let summaries = &swept.summaries;
-        let notes = mishaps.keep(guarded(|| write_charts(arguments, &plan, summaries, folder)));
+        let notes = guarded(|| write_charts(arguments, &plan, summaries, sample.as_ref(), folder));
+        let notes = mishaps.keep(notes);
         mishaps.note(&notes.unwrap_or_default());
     }
-    Ok(printed(&swept, &arguments.printing, folder.as_slice(), PRINTED_MAX, mishaps))
+    let mut answer = printed(&swept, &arguments.printing, folder.as_slice(), PRINTED_MAX, mishaps);
+    if has_table && let Some(sample) = &sample {
+        if arguments.printing.detail == Detail::Full && summaries.len() <= PRINTED_MAX {
+            answer.out.push('\n');
+        } else {
+            answer.out.clear();
+        }
+        answer.out += &vary::text(sample, &locate_failures(&swept.explained(), folder.as_slice()));
+    }
+    Ok(answer)
+}
+
+/// Tables and charts run seeds again, for which a budget leaves no time.
+fn may_repeat_seeds(arguments: &SweepArguments) -> bool {
+    arguments.charts || (arguments.limits.is_whole() && arguments.limits.budget.is_none())
+}
+
+/// Measures the first seeds, once for the table and all charts.
+fn measure(
+    arguments: &SweepArguments,
+    plan: &Plan<'_>,
+    summaries: &[SweepSummary],
+    mishaps: &mut Mishaps,
+) -> Result<Sample, Problem> {
+    let sweeps = sweeps(plan)?;
+    if !may_repeat_seeds(arguments) {
+        return Ok(Sample::empty(&sweeps, "the sweep has `--budget` or `--shard`"));
+    }
+    let workers = interrupt::workers(plan.limits.jobs);
+    let sample = mishaps.keep(guarded(|| Sample::measure(&sweeps, summaries, &workers)));
+    Ok(sample.unwrap_or_else(|| Sample::empty(&sweeps, ABORTED)))
 }
 
 /// Writes the charts that the scenarios declare, and those of comparisons. Returns notes.
@@ -102,13 +146,16 @@ fn write_charts(
     arguments: &SweepArguments,
     plan: &Plan<'_>,
     summaries: &[SweepSummary],
+    sample: Option<&Sample>,
     folder: &Path,
 ) -> Result<String, Problem> {
     let sweeps = sweeps(plan)?;
     let workers = Workers::new(plan.limits.jobs);
     let declared = charts::write_sweeps(&sweeps, summaries, &workers, folder)?;
-    if arguments.charts || (declared.is_empty() && !arguments.vary.is_empty()) {
-        return Ok(comparison::write_charts(&sweeps, summaries, &workers, folder)? + &declared);
+    let Some(sample) = sample else { return Ok(declared) };
+    vary::write_chart(sample, folder)?;
+    if arguments.charts || declared.is_empty() {
+        return Ok(sample.write_charts(folder)? + &declared);
     }
     Ok(declared)
 }
@@ -120,7 +167,8 @@ fn cases(arguments: &SweepArguments, account: &mut Account) -> Result<Vec<Case>,
         if is_folder(name) {
             scenarios.extend(account.load_folder(name)?);
         } else {
-            scenarios.push(account.load(name)?);
+            let chosen = guesses::scenario(name, Wanted::RandomFaults);
+            scenarios.push(account.load(chosen.unwrap_or(name))?);
         }
     }
     let mut cases = Vec::new();
@@ -145,7 +193,8 @@ fn cases(arguments: &SweepArguments, account: &mut Account) -> Result<Vec<Case>,
 fn is_folder(name: &str) -> bool {
     let path = Path::new(name);
     let is_output = || Contents::of(path).is_ok_and(|contents| contents.scenarios.is_empty());
-    path.is_dir() && !(crate::catalog::find(name).is_some() && is_output())
+    let scenario = guesses::scenario(name, Wanted::RandomFaults).unwrap_or(name);
+    path.is_dir() && !(crate::catalog::find(scenario).is_some() && is_output())
 }
 
 /// The output folder.

@@ -23,7 +23,7 @@ use reports::sweep::FailureRows;
 const SHRINK_TIME: Duration = Duration::from_secs(20);
 
 /// Adds the report to a folder with the charts and failure files. Returns the rows of the failures
-/// that were not expected, and notes those of the first one.
+/// that were not expected.
 pub(super) fn write_report(
     folder: &Path,
     summaries: &[SweepSummary],
@@ -45,9 +45,6 @@ pub(super) fn write_report(
             if let Some(rows) = rows
                 && !violated.expected
             {
-                if all_rows.is_empty() {
-                    let _infallible = writeln!(notes, "\n{}\n{rows}", shown.violation);
-                }
                 all_rows.insert((summary.label(), violated.invariant.clone()), rows);
             }
             Some(shown)

@@ -87,12 +87,12 @@ pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
         mishaps.note(&format!("note: `{}` has no failure file to replay\n", folder.display()));
     }
     let verdict = Verdict::of(&located).with_input(account);
-    let out = match printing.format {
-        Format::Json => output::pretty(&verdict),
-        Format::Text => verdict.text(),
+    let (out, verdict) = match printing.format {
+        Format::Json => (output::pretty(&verdict), String::new()),
+        Format::Text => (verdict.text(printing.detail), verdict.closing_line()),
     };
     let code = printing.code(&swept, &mut mishaps);
-    Ok(mishaps.report(Answer { out, notes, code }))
+    Ok(mishaps.report(Answer { out, notes, verdict, code }))
 }
 
 /// The scenarios of the given files and folders, or else those of the catalog that match. Each

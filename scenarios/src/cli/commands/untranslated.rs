@@ -54,6 +54,7 @@ pub(crate) fn answer(arguments: &UntranslatedArguments) -> Result<Answer, Proble
     texts.retain(|text| seen.insert(text.clone()));
     let lines: Vec<String> = texts.iter().map(|it| format!("\n  {}: \"\"", json!(it))).collect();
     Ok(Answer {
+        verdict: String::new(),
         out: format!("{{{}\n}}\n", lines.join(",")),
         notes: format!("untranslated texts: {}\n", texts.len()),
         code: if texts.is_empty() { MET } else { UNMET },

@@ -4,14 +4,19 @@ use std::fmt::Write;
 
 use reports::lang::translate;
 use reports::program::as_called;
-use reports::sweep::{Judgment, Replayed, SweepSummary, count, replayed};
+use reports::sweep::{Judgment, Replayed, SweepSummary, at_most, count, replayed};
 use serde::Serialize;
 
 use crate::cli::account::Account;
+use crate::cli::args::Detail;
 use crate::cli::command;
 
 /// The number of scenarios listed as the slowest.
 const SLOWEST: usize = 3;
+/// What fits a screen: notes, tests that have not passed, and the reasons of a failed one.
+const NOTES_MAX: usize = 6;
+const PROBLEMS_MAX: usize = 8;
+const REASONS_MAX: usize = 4;
 
 /// The result of all tests.
 #[derive(Debug, Serialize)]
@@ -36,6 +41,9 @@ pub(super) struct Verdict {
     input: Option<Account>,
     #[serde(skip)]
     slowest: Vec<String>,
+    /// The notes as people read them.
+    #[serde(skip)]
+    brief_notes: Vec<Note>,
 }
 
 /// A failed or undecided test.
@@ -43,6 +51,9 @@ pub(super) struct Verdict {
 struct Finding {
     name: String,
     why: Vec<String>,
+    /// The same as people read it.
+    #[serde(skip)]
+    plain_why: Vec<String>,
     command: String,
     is_undecided: bool,
     /// True if it is undecided only because seeds were left.
@@ -83,7 +94,8 @@ impl Verdict {
             awaiting_merge: awaiting.len(),
             seeds: summaries.iter().map(|summary| summary.seeds.run).sum(),
             problems,
-            notes: notes(summaries),
+            notes: notes(summaries, SweepSummary::notes),
+            brief_notes: notes(summaries, SweepSummary::brief_notes),
             input: None,
             slowest: slowest.map(|it| format!("{} {} s", it.scenario, it.timing.wall_s)).collect(),
         }
@@ -93,22 +105,27 @@ impl Verdict {
         Self { input: Some(input), ..self }
     }
 
-    pub(super) fn text(&self) -> String {
-        let mut out = String::new();
-        for Note { name, text } in &self.notes {
-            let _infallible = writeln!(out, "✓ {name}: {}", translate(text));
-        }
-        for Note { name, text } in &self.known_failures {
-            let _infallible = writeln!(out, "! {name}: {}", translate(text));
-        }
-        for Finding { name, why, command, is_undecided, .. } in &self.problems {
-            let sign = if *is_undecided { '?' } else { '✕' };
-            let why = why.join("; ");
-            let command = as_called(command);
-            let _infallible = writeln!(out, "{sign} {name}: {}\n    {command}", translate(&why));
-        }
-        out.extend(self.input.as_ref().map(Account::text));
-        format!("{out}{}\n{}\n", translate(&self.effort()), translate(&self.counts()))
+    /// All but the closing line.
+    pub(super) fn text(&self, detail: Detail) -> String {
+        let is_full = detail == Detail::Full;
+        let room = |most| if is_full { usize::MAX } else { most };
+        let line =
+            |sign: char, note: &Note| format!("{sign} {}: {}", note.name, translate(&note.text));
+        let known = self.known_failures.iter().map(|note| line('!', note));
+        let notes = if is_full { &self.notes } else { &self.brief_notes };
+        let notes = known.chain(notes.iter().map(|note| line('✓', note)));
+        let mut lines = first_lines(notes.collect(), room(NOTES_MAX));
+        let mut problems: Vec<&Finding> = self.problems.iter().collect();
+        problems.sort_by_key(|problem| problem.is_undecided);
+        let problems = problems.iter().map(|problem| problem.text(room(REASONS_MAX)));
+        lines.extend(first_lines(problems.collect(), room(PROBLEMS_MAX)));
+        lines.extend(self.input.iter().map(|input| input.text().trim_end().to_owned()));
+        lines.push(translate(&self.effort()).into_owned());
+        lines.join("\n") + "\n"
+    }
+
+    pub(super) fn closing_line(&self) -> String {
+        format!("{}\n", translate(&self.counts()))
     }
 
     /// The number of runs, and the slowest scenarios.
@@ -137,12 +154,22 @@ impl Verdict {
     }
 }
 
-fn notes(summaries: &[SweepSummary]) -> Vec<Note> {
+/// [`at_most`] for lines that are translated already.
+fn first_lines(lines: Vec<String>, most: usize) -> Vec<String> {
+    let is_cut = lines.len() > most;
+    let mut lines = at_most(lines, most);
+    if let Some(last) = lines.last_mut().filter(|_| is_cut) {
+        *last = format!("  {}", translate(last));
+    }
+    lines
+}
+
+fn notes(summaries: &[SweepSummary], of_sweep: fn(&SweepSummary) -> Vec<String>) -> Vec<Note> {
     let passed = replayed(summaries).filter(|replayed| replayed.expectation == Judgment::Met);
     let of_files = passed.filter(|passed| !passed.is_known_failure()).map(Note::of_replay);
     // Any other sweep has a line of its own, and must not appear with the sign of a pass.
     let of_sweeps = summaries.iter().filter(|summary| summary.is_met()).flat_map(|summary| {
-        summary.notes().into_iter().map(|text| Note { name: summary.label(), text })
+        of_sweep(summary).into_iter().map(|text| Note { name: summary.label(), text })
     });
     of_files.chain(of_sweeps).collect()
 }
@@ -154,12 +181,23 @@ impl Note {
 }
 
 impl Finding {
+    fn text(&self, reasons_max: usize) -> String {
+        let sign = if self.is_undecided { '?' } else { '✕' };
+        let mut reasons = self.plain_why.clone();
+        // Advice comes last, and must not be cut off.
+        let advice = reasons.pop();
+        let reasons: Vec<_> = at_most(reasons, reasons_max).into_iter().chain(advice).collect();
+        let command = as_called(&self.command);
+        format!("{sign} {}: {}\n    {command}", self.name, translate(&reasons.join("; ")))
+    }
+
     fn of_replay(replayed: &Replayed) -> Option<Self> {
         let Replayed { file, expectation, why, command } = replayed.clone();
         let is_undecided = expectation == Judgment::Undecided;
         (expectation != Judgment::Met).then(|| Self {
             name: file,
-            why: vec![why],
+            why: vec![why.clone()],
+            plain_why: vec![why],
             command,
             is_undecided,
             is_unfinished: false,
@@ -177,6 +215,7 @@ impl Finding {
         Self {
             name: summary.label(),
             why: summary.unmet.iter().cloned().chain(limit.map(str::to_owned)).collect(),
+            plain_why: summary.plain_unmet().into_iter().chain(limit.map(str::to_owned)).collect(),
             command: violated.or(aborted).unwrap_or_else(|| summary.sweep_command()),
             is_undecided: summary.is_undecided(),
             is_unfinished: summary.is_only_unfinished(),

@@ -109,7 +109,7 @@ pub(crate) fn answer(arguments: &VerifyArguments) -> Result<Answer, Problem> {
                 Format::Json => output::pretty(&verified),
                 Format::Text => text(&verified),
             };
-            Ok(Answer { out, notes, code })
+            Ok(Answer { out, notes, code, ..Answer::default() })
         }
         Err(Stop::Problem(problem)) => Err(problem),
         Err(Stop::Panic(notes)) => Ok(Answer { notes, code: PANICKED, ..Answer::default() }),

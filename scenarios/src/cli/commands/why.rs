@@ -69,5 +69,5 @@ pub(crate) fn answer(arguments: &WhyArguments) -> Result<Answer, Problem> {
         Format::Json => json,
         Format::Text => curve.text(&report),
     };
-    Ok(Answer { out, notes, code: MET })
+    Ok(Answer { out, notes, code: MET, ..Answer::default() })
 }

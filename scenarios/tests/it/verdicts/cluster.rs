@@ -22,6 +22,7 @@ fn a_limit_of_redis_is_reported_with_its_source() {
     for (name, source) in [
         ("borrowed-epoch", "clusterProcessPacket"),
         ("foreign-key-is-reported", "clusterSetMaster"),
+        ("failover-undoes-migration", "takes the slot back"),
         ("import-hides-failover", "ignores claims to a slot"),
         ("late-disconnection", "clusterHandleSlaveFailover"),
         ("migrate-times-out", "migrateCommand"),

@@ -152,7 +152,7 @@ pub(crate) fn answer(arguments: &CheckHistoryArguments) -> Result<Answer, Proble
         Verdict::Illegal => UNMET,
         Verdict::Undecided => UNDECIDED,
     };
-    Ok(Answer { out, notes: notes.to_owned(), code })
+    Ok(Answer { out, notes: notes.to_owned(), code, ..Answer::default() })
 }
 
 /// Does work that cannot be interrupted in a separate thread. `None` if the time limit is reached

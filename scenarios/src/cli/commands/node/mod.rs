@@ -159,6 +159,7 @@ pub(crate) fn answer(arguments: &NodeArguments) -> Result<Answer, Problem> {
         if series.as_ref().is_some_and(Workers::is_interrupted) {
             answer.notes += interrupt::NOTE;
             answer.code = UNDECIDED;
+            answer.verdict.clear();
             break;
         }
         seed = first_seed.wrapping_add(index);
@@ -171,6 +172,7 @@ pub(crate) fn answer(arguments: &NodeArguments) -> Result<Answer, Problem> {
         answer.out += &run.out;
         answer.notes += &run.notes;
         answer.code = run.code;
+        answer.verdict = run.verdict;
         if answer.code != MET {
             break;
         }

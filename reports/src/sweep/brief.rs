@@ -1,0 +1,204 @@
+//! The report of a sweep that fits a screen. `terminal` has all counts.
+
+use sim_engine::Duration;
+
+use super::gaps::Gap;
+use super::summary::{InvariantTally, Judgment, Operations, SweepSummary, Violated};
+use super::terminal::{effort, line, paint};
+use super::text::count;
+use crate::formats::results::{names_or_number, unchecked};
+use crate::lang::{fragment, invariant_titles, padded, translate};
+use crate::program::{as_called, quoted};
+use crate::story::words::{first_clauses, spoken};
+
+/// The column after the heading of a line.
+const INDENT: usize = 17;
+/// Further violations mostly follow from the first ones, and are only named.
+const EXPLAINED_MAX: usize = 2;
+const UNMET_MAX: usize = 6;
+const NOTES_MAX: usize = 3;
+
+/// The ANSI styles of the signs.
+const GOOD: &str = "32";
+const BAD: &str = "1;31";
+const UNSURE: &str = "33";
+const DIM: &str = "2";
+
+/// The summary with ANSI styles, without its verdict.
+pub fn brief(sweep: &SweepSummary) -> String {
+    let mut out = String::new();
+    let seeds = translate(&format!("seeds {}..{}", sweep.seeds.from, sweep.seeds.to)).into_owned();
+    line(&mut out, &format!("{} · {seeds}", sweep.label()));
+    let held = names(sweep, &|it| it.held > 0 && it.violated == 0);
+    if !held.is_empty() {
+        entry(&mut out, ('✓', GOOD), "held", &fragment(names_or_number(&held, INDENT)));
+    }
+    allowed_violations(&mut out, sweep);
+    not_checked(&mut out, sweep);
+    failures(&mut out, sweep);
+    for note in at_most(sweep.brief_notes(), NOTES_MAX) {
+        entry(&mut out, (' ', DIM), "note", &note);
+    }
+    if let Some(hardness) = sweep.hardness() {
+        entry(&mut out, (' ', DIM), "search", &hardness);
+    }
+    let Operations { ok, failed, unknown } = sweep.operations;
+    let operations = format!("{ok} ok, {failed} failed, {unknown} unknown");
+    entry(&mut out, (' ', DIM), "operations", &operations);
+    entry(&mut out, (' ', DIM), "sweep", &effort(sweep));
+    out
+}
+
+/// The last line of a command, with ANSI styles. `remark` may be empty.
+pub fn verdict_line(judgment: Judgment, remark: &str) -> String {
+    let (sign, word) = judgment.words();
+    let style = match judgment {
+        Judgment::Met => GOOD,
+        Judgment::NotMet => BAD,
+        Judgment::Undecided => UNSURE,
+    };
+    let verdict = paint(style, &format!("{sign} {}", translate(word)), true);
+    if remark.is_empty() {
+        return format!("{verdict}\n");
+    }
+    format!("{verdict} · {}\n", translate(remark))
+}
+
+/// The first sentences. If there are more than `most`, the last one says how many are left out.
+pub fn at_most(mut sentences: Vec<String>, most: usize) -> Vec<String> {
+    if sentences.len() > most {
+        let left_out = sentences.split_off(most - 1).len();
+        sentences.push(format!("`--detail full` shows {left_out} more"));
+    }
+    sentences
+}
+
+fn entry(out: &mut String, (sign, style): (char, &str), heading: &str, text: &str) {
+    let heading = paint(style, &format!("{sign} {}", padded(heading, 11)), true);
+    line(out, &format!("  {heading}  {}", translate(text)));
+}
+
+fn below(out: &mut String, text: &str) {
+    line(out, &format!("{:INDENT$}{text}", ""));
+}
+
+fn names<'s>(sweep: &'s SweepSummary, fits: &dyn Fn(&InvariantTally) -> bool) -> Vec<&'s str> {
+    sweep.invariants.iter().filter(|it| fits(it)).map(|it| it.name.as_str()).collect()
+}
+
+/// A line for the known limits, and one for what the scenario allows by name.
+fn allowed_violations(out: &mut String, sweep: &SweepSummary) {
+    let is_limit = |violated: &&Violated| {
+        let own = sweep.exemptions().filter(|it| it.invariant == violated.invariant);
+        own.map(|it| it.violated).sum::<u64>() >= violated.seeds
+    };
+    let allowed = sweep.violated.iter().filter(|it| it.expected);
+    let (limits, others): (Vec<_>, Vec<_>) = allowed.partition(is_limit);
+    for (heading, all) in [("known limit", limits), ("violated", others)] {
+        let text = match all[..] {
+            [] => continue,
+            [one] => share(sweep, one),
+            _ => {
+                let names: Vec<&str> = all.iter().map(|it| it.invariant.as_str()).collect();
+                fragment(names_or_number(&names, INDENT))
+            }
+        };
+        entry(out, ('!', UNSURE), heading, &text);
+    }
+}
+
+fn share(sweep: &SweepSummary, violated: &Violated) -> String {
+    let Violated { invariant, seeds, first_seed, .. } = violated;
+    let run = count(sweep.seeds.run, "seed");
+    format!("`{invariant}` in {seeds} of {run}, first in seed {first_seed}")
+}
+
+fn not_checked(out: &mut String, sweep: &SweepSummary) {
+    let idle = names(sweep, &|it| it.not_exercised == sweep.seeds.run);
+    if !idle.is_empty() {
+        entry(out, ('–', DIM), "not checked", &unchecked(&idle, "nothing to check", INDENT));
+    }
+    let suspended = names(sweep, &|it| it.suspended > 0);
+    if let Some(most @ 1..) = sweep.invariants.iter().map(|it| it.suspended).max() {
+        let reason =
+            format!("in up to {}, faults or settings guarantee nothing", count(most, "seed"));
+        entry(out, ('–', DIM), "not checked", &unchecked(&suspended, &reason, INDENT));
+    }
+}
+
+fn failures(out: &mut String, sweep: &SweepSummary) {
+    let mut failing: Vec<&Violated> = sweep.violated.iter().filter(|it| !it.expected).collect();
+    failing.sort_by_key(|it| (it.first_seed, it.at.parse::<Duration>().ok()));
+    for violated in failing.iter().take(EXPLAINED_MAX) {
+        line(
+            out,
+            &format!(
+                "  {} {}",
+                paint(BAD, "✕", true),
+                translate(&sweep.violation_sentence(violated))
+            ),
+        );
+        let why = first_clauses(violated.message());
+        below(out, &translate(&spoken(&format!("at {}: {why}", violated.at))));
+        if let Some(limit) = violated.known_limit() {
+            below(out, &translate(limit));
+        }
+        below(out, &as_called(&violated.command));
+        if let Some(file) = &violated.failure {
+            below(out, &as_called(&format!("partitura replay {}", quoted(file))));
+        }
+    }
+    let others = failing.iter().skip(EXPLAINED_MAX);
+    let others: Vec<&str> = others.map(|it| it.invariant.as_str()).collect();
+    if !others.is_empty() {
+        entry(out, ('✕', BAD), "violated", &fragment(invariant_titles(&others)));
+    }
+    let sign =
+        if sweep.is_undecided() { paint(UNSURE, "?", true) } else { paint(BAD, "✕", true) };
+    let mut unmet = sweep.plain_unmet();
+    unmet.retain(|sentence| failing.iter().all(|it| *sentence != sweep.violation_sentence(it)));
+    // Advice comes last, and must not be cut off.
+    let advice = unmet.pop();
+    for sentence in at_most(unmet, UNMET_MAX - 1).into_iter().chain(advice) {
+        line(out, &format!("  {sign} {}", translate(&sentence)));
+    }
+    if let Some(aborted) = sweep.unexplained_panic().or(sweep.timed_out.as_ref()) {
+        below(out, &as_called(&aborted.command));
+    }
+}
+
+impl SweepSummary {
+    /// The sentences of `unmet` as people read them.
+    #[doc(hidden)]
+    pub fn plain_unmet(&self) -> Vec<String> {
+        self.unmet.iter().map(|sentence| self.plainly(sentence)).collect()
+    }
+
+    /// The same for the notes. The faults without effect share the last one.
+    #[doc(hidden)]
+    pub fn brief_notes(&self) -> Vec<String> {
+        let mut notes = self.notes();
+        let note_of = |kind: &str| Gap::IdleFault(kind.to_owned()).to_string();
+        let mut idle: Vec<&str> = self.faults.iter().map(|fault| fault.kind.as_str()).collect();
+        idle.retain(|kind| notes.contains(&note_of(kind)));
+        if idle.len() > 1 {
+            notes.retain(|note| idle.iter().all(|kind| *note != note_of(kind)));
+            notes.push(format!("these faults took effect in no seed: `{}`", idle.join("`, `")));
+        }
+        notes.iter().map(|note| self.plainly(note)).collect()
+    }
+
+    fn plainly(&self, sentence: &str) -> String {
+        let mut sentence = spoken(sentence);
+        for gap in self.gaps() {
+            let plain = match &gap {
+                Gap::NotExercised(name) => format!("`{name}` had nothing to check in any seed"),
+                Gap::Suspended(name) => format!("`{name}` was checked in no seed"),
+                Gap::NothingJudged => "no invariant was checked in any seed".to_owned(),
+                _ => continue,
+            };
+            sentence = sentence.replace(&gap.to_string(), &plain);
+        }
+        sentence
+    }
+}
