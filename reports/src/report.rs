@@ -7,6 +7,7 @@ use sim_engine::{
 
 use crate::lang::{self, Language};
 use crate::preset::{Detail, Preset};
+use crate::story::script::Script;
 
 /// A finished run of one system.
 #[derive(Clone, Debug)]
@@ -105,6 +106,9 @@ impl Report {
     /// The title of the run: the first unexpected violation, or else the title of the scenario. The
     /// latter describes the expected run, so any other run is named by its changes.
     pub fn headline(&self) -> String {
+        if self.is_own_incident() {
+            return self.title.clone();
+        }
         let Some((name, violation)) = self.unexpected_violation() else {
             if self.is_met() || self.is_undecided() {
                 return self.title.clone();
@@ -119,9 +123,21 @@ impl Report {
         }
     }
 
+    /// True for a script without a lesson. Its title names an incident, whatever the result is.
+    pub(crate) fn is_own_incident(&self) -> bool {
+        Script::declared(self).is_some_and(|script| !script.has_figure)
+    }
+
+    /// The first invariant with an unexpected violation, or else with any.
+    #[doc(hidden)]
+    pub fn first_violated(&self) -> Option<&'static str> {
+        let unexpected = self.unexpected_violation().map(|(name, _)| name);
+        unexpected.or_else(|| self.explained_violation().map(|(_, name)| name))
+    }
+
     /// The part of the message of an unexpected violation that is in the headline.
     pub(crate) fn headline_clause(&self) -> Option<&str> {
-        let (_, violation) = self.unexpected_violation()?;
+        let (_, violation) = self.unexpected_violation().filter(|_| !self.is_own_incident())?;
         main_clause(&violation.why)
     }
 

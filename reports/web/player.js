@@ -102,7 +102,8 @@ class Player extends EventTarget {
   goToStep(index) {
     const { story } = this.run.data;
     if (index < 0 || index > story.length) return;
-    this.go({ event: story[index - 1]?.event ?? 0, mode: "story", index });
+    // A step lasts until the messages that it tells have arrived.
+    this.go({ event: story[index - 1]?.until ?? story[index - 1]?.event ?? 0, mode: "story", index });
   }
 
   /** Returns to the last step of the story that is not later than the current event. */

@@ -260,7 +260,7 @@ function readPosition(query, runs) {
     return { run, event: runs[run].eventAt(time), mode: "time", index: time };
   }
   if (!query.has("event")) {
-    return { run, event: story[step - 1]?.event ?? 0, mode: "story", index: step };
+    return { run, event: story[step - 1]?.until ?? story[step - 1]?.event ?? 0, mode: "story", index: step };
   }
   const index = number("violation", chains.length) - 1;
   if (index >= 0) return { run, event, mode: "violation", index };

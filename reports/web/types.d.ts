@@ -21,7 +21,7 @@ interface RunData {
   /** The number of records that a bounded recording has discarded. */
   forgotten: number;
   /** For a failure, its rows: each has further lines, and the last one has the contradiction. */
-  story: { event: number; text: string; notes?: string[] }[];
+  story: { event: number; until?: number; text: string; notes?: string[] }[];
   /** For each violation: its causes in order, then the violation itself. */
   chains: number[][];
   figure: string;

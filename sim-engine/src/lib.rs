@@ -72,7 +72,7 @@ pub use protocol::node::{HoldUntil, Interception, Interference, Occasion, Occasi
 pub use protocol::{
     EdgeBy, Exemption, InvariantInfo, InvariantKind, MutantClass, MutantInfo, Protocol, Recorded,
     RecordedEdge, RecordedNode, RecordedOption, Replay, SURVIVED, Scale, Setting, SetupError,
-    SetupPart, Spelling, Spellings, Strict, Unit, embedding as embed,
+    SetupPart, Spelling, Spellings, StoryEvent, Strict, Unit, UsualStory, embedding as embed,
 };
 pub use rate::PerMillion;
 pub use rng::{Rng, RngPurpose};

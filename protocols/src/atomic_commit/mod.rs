@@ -128,6 +128,7 @@ mod resolution;
 mod roles;
 mod script;
 mod state;
+mod stories;
 mod view;
 
 #[doc(hidden)]
@@ -289,6 +290,7 @@ impl Protocol for TwoPhaseCommit {
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] = ROLES.split_at(11).0;
     const SETTINGS: &'static [Setting] = random::SETTINGS_2;
+    const STORIES: &'static [sim_engine::UsualStory] = stories::TWO_PHASES;
     const STRICT: &'static [Strict] = random::STRICT_2;
 
     fn invariants() -> Vec<Box<dyn Invariant<CommitNode>>> {
@@ -345,6 +347,7 @@ impl Protocol for ThreePhaseCommit {
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const ROLES: &'static [&'static str] = ROLES;
     const SETTINGS: &'static [Setting] = random::SETTINGS_3;
+    const STORIES: &'static [sim_engine::UsualStory] = stories::THREE_PHASES;
     const STRICT: &'static [Strict] = random::STRICT_3;
 
     fn invariants() -> Vec<Box<dyn Invariant<CommitNode>>> {

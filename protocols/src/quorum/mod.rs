@@ -42,6 +42,7 @@ pub mod mutants;
 mod roles;
 mod server;
 mod state;
+mod stories;
 
 pub use config::{QuorumConfig, Quorums, Reads, Versions};
 pub use coordinator::Coordinator;
@@ -83,6 +84,7 @@ impl Protocol for Quorum {
     const TIMERS: &'static [&'static str] = ClientTimer::NAMES;
     const ROLES: &'static [&'static str] = &["replica", "client"];
     const SETTINGS: &'static [Setting] = QuorumConfig::SETTINGS;
+    const STORIES: &'static [sim_engine::UsualStory] = stories::ALL;
     const STRICT: &'static [Strict] = &[Strict::under(sim_engine::SURVIVED).with_fields(&[
         ("config.reads", "write-back"),
         ("config.versions", "read"),

@@ -66,6 +66,7 @@ mod script;
 mod server;
 mod spellings;
 pub(crate) mod state;
+mod stories;
 mod topics;
 
 pub(crate) use crate::kit::REFUSALS;
@@ -197,6 +198,7 @@ impl Protocol for Raft {
     const RECORDED: &'static [sim_engine::Recorded] = &[recorded::ETCD];
     const SETTINGS: &'static [Setting] = RaftConfig::SETTINGS;
     const COMMANDS: &'static [&'static str] = random::COMMANDS;
+    const STORIES: &'static [sim_engine::UsualStory] = stories::ALL;
     const STRICT: &'static [sim_engine::Strict] = random::STRICT;
     const SPELLINGS: sim_engine::Spellings = spellings::ETCD;
 

@@ -63,6 +63,7 @@ mod server;
 mod spellings;
 #[doc(hidden)]
 pub mod state;
+mod stories;
 mod waits;
 
 pub use admin::Admin;
@@ -275,6 +276,7 @@ impl Protocol for RedisReplication {
     const SETTINGS: &'static [sim_engine::Setting] = RedisConfig::SETTINGS;
     const COMMANDS: &'static [&'static str] = random::COMMANDS;
     const INCIDENTS: &'static [&'static str] = random::REPLICATION_INCIDENTS;
+    const STORIES: &'static [sim_engine::UsualStory] = stories::REPLICATION;
     const STRICT: &'static [sim_engine::Strict] = random::REPLICATION_STRICT;
     const SPELLINGS: sim_engine::Spellings = spellings::REDIS;
     const KEEPS_ADDRESSES: bool = true;

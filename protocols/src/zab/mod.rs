@@ -54,6 +54,7 @@ mod roles;
 mod script;
 mod server;
 mod state;
+mod stories;
 mod topics;
 mod waits;
 
@@ -178,6 +179,7 @@ impl Protocol for Zab {
     const SPELLINGS: sim_engine::Spellings = config::SPELLINGS;
     const SETTINGS: &'static [Setting] = ZabConfig::SETTINGS;
     /// Any fault that deposes leaders can leave a server with a later epoch than the next one.
+    const STORIES: &'static [sim_engine::UsualStory] = stories::ALL;
     const STRICT: &'static [sim_engine::Strict] =
         &[sim_engine::Strict::under(&["duplicate", "clock-offset", "clock-step"])];
 

@@ -23,11 +23,16 @@ pub enum ZabRole {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 #[schemars(rename = "ZabClientSettings")]
+#[expect(clippy::struct_excessive_bools, reason = "independent settings")]
 pub struct ClientSettings {
     /// The server that the client connects to first; default: the first server.
     pub contact: Option<String>,
     /// Stay with `contact`: connect to no other server.
     pub keeps_contact: bool,
+    /// Try `contact` only once, also while the ensemble starts. The registry does so.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub leaves_contact: bool,
     /// Time until the client gives up; default: the setting of the system.
     pub give_up: Option<Duration>,
     /// Time without contact after which its session expires; default: the setting of the system.

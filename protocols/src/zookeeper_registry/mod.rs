@@ -49,7 +49,8 @@ fn in_zookeeper(role: &RegistryRole) -> ZabRole {
         return ZabRole::Server {};
     }
     let contact = role.contact().map(str::to_owned);
-    ZabRole::Client(zab::ClientSettings { contact, ..zab::ClientSettings::default() })
+    let usual = zab::ClientSettings::default();
+    ZabRole::Client(zab::ClientSettings { contact, leaves_contact: true, ..usual })
 }
 
 struct Zookeeper;

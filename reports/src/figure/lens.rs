@@ -4,7 +4,7 @@ use super::moments;
 use super::panel::{BREAKS_MAX, Panel};
 use crate::figure::choose::{self, Chosen, Ranking, lens};
 use crate::figure::layout::{Axis, Lens, Plot};
-use crate::preset::{Density, Preset};
+use crate::preset::{Density, Detail, Preset};
 use crate::story::{Window, episode, words};
 use crate::svg::{Font, Px, Rect};
 
@@ -23,7 +23,9 @@ pub(super) fn divide<'a>(
     // The steps of an episode need room for their labels.
     let scene = &whole.run.scene;
     let least = MESSAGE_MIN * if episode::is_needed(scene) { 2 } else { 1 };
-    let is_omitted = scene.lesson.omits("lens");
+    // The axis of a script compresses its waits instead.
+    let is_script = scene.script.is_some() && whole.chosen.detail == Detail::Lesson;
+    let is_omitted = scene.lesson.omits("lens") || is_script;
     let lens = match preset {
         _ if is_omitted => None,
         Preset::Figure | Preset::Readme => {

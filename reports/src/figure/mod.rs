@@ -46,6 +46,7 @@ use crate::charts::Declared;
 use crate::proof;
 use crate::report::Report;
 use crate::story::{Scene, Story};
+pub(crate) use choose::decisive::ends_of_steps;
 use layout::Layout;
 
 /// A rendered figure.

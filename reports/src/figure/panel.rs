@@ -102,7 +102,10 @@ pub(super) fn panels<'a>(
     let is_to_scale = runs.iter().all(|run| run.scene.lesson.omits("compression"));
     let axis = match (runs, &mut selections[..]) {
         _ if has_terms && !is_to_scale => Axis::new(times, edges, &rooms, BREAKS_WITH_TERMS),
-        ([run], [chosen]) if run.scene.lesson.is_declared() && chosen.detail == Detail::Lesson => {
+        ([run], [chosen])
+            if (run.scene.lesson.is_declared() || run.scene.script.is_some())
+                && chosen.detail == Detail::Lesson =>
+        {
             super::lesson_axis::fit(run, chosen, edges)
         }
         _ => Axis::new(times, edges, &rooms, BREAKS_MAX),

@@ -56,16 +56,20 @@ pub(super) fn place_stages(layout: &mut Layout, frame: &Frame<'_>) {
     let above = layout.plot.axis.y + 230;
     let below = frame.lanes.bottom + 20;
     let mut left = MARGIN;
-    for step in steps {
+    for (step, until) in
+        steps.iter().zip(super::choose::decisive::ends_of_steps(frame.scene, frame.story))
+    {
         let is_last = step.number == steps.len();
         let at = if is_last { frame.chosen.end_shot.max(step.at) } else { step.at };
         let shots = Vec::from_iter(snapshots::at(frame.scene, at));
         layout.plot.snapshot_lines = tables::lines(frame, &shots);
         left = left.max(place_table(layout, frame, &shots, top));
-        let edge = (!is_last).then(|| edge_after(frame, step));
+        let mut shown = step.clone();
+        shown.at = until;
+        let edge = (!is_last).then(|| edge_after(frame, &shown));
         let mut plot = layout.plot.clone();
         if let Some(edge) = edge {
-            remove_later(&mut plot, frame, step, edge);
+            remove_later(&mut plot, frame, &shown, edge);
         }
         let cover = edge.map(|edge| Rect::new(edge, above, width - edge, below - above));
         let snapshots = std::mem::take(&mut layout.snapshots);

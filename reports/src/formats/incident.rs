@@ -100,9 +100,10 @@ fn add_remarks(report: &Report, lines: &mut Vec<Line>) {
         let place = previous.map_or(0, |place| place + 1);
         lines.insert(place, Line::new(event.at, event.id, sentence));
     }
-    let Some(last) = report.trace.events.last() else { return };
+    // The story of a script ends with these sentences itself.
+    let Some(last) = report.trace.events.last().filter(|_| scene.script.is_none()) else { return };
     let line = |sentence| Line::new(report.trace.end, last.id, sentence);
-    lines.extend(remarks::at_end(&scene).into_iter().map(line));
+    lines.extend(crate::story::ending::lasting_harm(&scene).into_iter().map(line));
 }
 
 /// Removes the further lines that a caption of the same time has as one of its sentences.

@@ -1,9 +1,9 @@
-//! What the story of an incident adds to its captions: the effects of steps, the settings behind
-//! decisions, and what stays wrong at the end.
+//! What the story of an incident adds to its captions: the effects of steps, and the settings
+//! behind decisions.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, TraceEvent, WaitKind};
+use sim_engine::{EventId, EventKind, Meaning, NodeId, TraceEvent, WaitKind};
 
 use crate::story::{Scene, words};
 
@@ -45,67 +45,4 @@ impl Settings {
         let new: Vec<String> = settings.filter(|setting| self.0.insert(setting.clone())).collect();
         (!new.is_empty()).then(|| format!("This follows a wait for {}.", new.join(", ")))
     }
-}
-
-/// What is still wrong when the run ends, although no operation may have failed.
-pub(super) fn at_end(scene: &Scene<'_>) -> Vec<String> {
-    two_leaders(scene).into_iter().chain(stale_lists(scene)).collect()
-}
-
-fn two_leaders(scene: &Scene<'_>) -> Option<String> {
-    let trace = scene.trace;
-    let overlap = trace.two_leaders()?.last().filter(|time| time.end >= trace.end)?;
-    let running = trace.node_list.ids().filter(|node| !scene.is_down(*node, trace.end));
-    let last_states = running.filter_map(|node| scene.states.iter().rfind(|it| it.node == node));
-    let leaders: Vec<_> = last_states.filter(|state| state.standing.leads).collect();
-    let since = format!("This has lasted since {}.", words::moment(overlap.start));
-    let first =
-        scene.states.iter().filter(|state| state.standing.leads && state.from == Instant::ZERO);
-    if first.count() > 1 || scene.first_epochs.is_some() || leaders.len() < 2 {
-        return Some(format!("At the end, a shard has several leaders. {since}"));
-    }
-    // A deposed one can have another word for its role.
-    let role = leaders.iter().max_by_key(|state| state.standing.epoch)?.standing.role;
-    let nodes: Vec<NodeId> = leaders.iter().map(|state| state.node).collect();
-    let names = words::and_list(&words::names(&trace.node_list, &nodes));
-    Some(format!("At the end, {names} each act as {role}. {since}"))
-}
-
-/// The clients whose last list has instances that are down.
-fn stale_lists(scene: &Scene<'_>) -> Vec<String> {
-    let trace = scene.trace;
-    let mut lists: BTreeMap<NodeId, &[NodeId]> = BTreeMap::new();
-    for event in scene.events() {
-        let Some(client) = event.node.filter(|node| scene.is_client(*node)) else { continue };
-        if matches!(event.what, EventKind::Crashed { .. }) {
-            lists.remove(&client);
-        }
-        for meaning in trace.meanings(event) {
-            if let Meaning::Lists { instances } = meaning
-                && trace.has_all_like(event)
-            {
-                lists.insert(client, instances);
-            }
-        }
-    }
-    let name = |node| words::name(&trace.node_list, node);
-    let mut sentences = Vec::new();
-    for (client, instances) in lists {
-        let is_arrival = |event: &&TraceEvent| {
-            event.node == Some(client) && matches!(event.what, EventKind::Delivered { .. })
-        };
-        let heard_at = scene.events_back_from(trace.end).find(is_arrival).map(|event| event.at);
-        let for_good = scene.downs.iter().filter(|down| down.to.is_none());
-        for down in for_good.filter(|down| instances.contains(&down.node)) {
-            let client = name(client);
-            let dead = name(down.node);
-            let since = words::moment(down.from);
-            let stale = format!("At the end, {client} still lists {dead}, down since {since}.");
-            sentences.push(match heard_at.filter(|at| *at < down.from).map(words::moment) {
-                Some(time) => format!("{stale} {client} has received nothing since {time}."),
-                None => stale,
-            });
-        }
-    }
-    sentences
 }

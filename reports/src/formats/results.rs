@@ -83,6 +83,11 @@ impl Writer {
             self.not_checked(report);
         }
         self.other_expectations(report);
+        if let Some((name, _)) = report.unexpected_violation().filter(|_| report.is_own_incident())
+        {
+            let hint = format!("`--rows` shows its causes; `expect.violates` can accept `{name}`");
+            self.wrapped(&" ".repeat(INDENT), INDENT, &hint);
+        }
     }
 
     fn each_invariant(&mut self, report: &Report) {

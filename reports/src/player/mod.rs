@@ -180,9 +180,15 @@ fn run_data(report: &Report, story: &Story, figure: &str, events_max: usize) -> 
     let anchors = anchors.chain(chains.iter().flatten().copied()).collect();
     let events = Events::of(trace, graph.as_ref(), &anchors, events_max);
 
+    let scene = crate::story::Scene::of(report);
+    let ends = figure::ends_of_steps(&scene, story);
     let story = story.steps.iter().enumerate().filter_map(|(position, step)| {
         let event = events.containing(step.event)?;
         let mut told = json!({ "event": event, "text": translate(&step.sentence) });
+        let last = scene.events_back_from(ends[position]).next().filter(|it| it.at > step.at);
+        if let Some(until) = last.and_then(|last| events.containing(last.id)) {
+            told["until"] = json!(until);
+        }
         if let Some(account) = &account {
             told["notes"] = json!(account.notes(position));
         }

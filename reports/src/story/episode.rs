@@ -32,7 +32,7 @@ fn faults(scene: &Scene<'_>) -> Vec<Window> {
 pub(crate) fn is_needed(scene: &Scene<'_>) -> bool {
     let mut begins: Vec<Instant> = faults(scene).iter().map(|fault| fault.from).collect();
     begins.dedup();
-    begins.len() > 2 * FAULTS_MAX && !scene.has_captions()
+    begins.len() > 2 * FAULTS_MAX && !scene.has_captions() && scene.script.is_none()
 }
 
 /// The episode with the most kinds of important events and the fewest faults.

@@ -5,6 +5,7 @@ mod clocks;
 pub(crate) mod cycles;
 pub(crate) mod detection;
 mod draft;
+pub(crate) mod ending;
 pub(crate) mod episode;
 pub(crate) mod facts;
 mod failure;
@@ -32,6 +33,7 @@ mod sign;
 mod subjects;
 pub(crate) mod terms;
 mod times;
+pub(crate) mod usual;
 pub(crate) mod versions;
 mod violations;
 mod window;
@@ -121,6 +123,11 @@ impl StoryStep {
         }
     }
 
+    /// True if it tells no event, but how things stand at the end.
+    pub(crate) const fn is_ending(&self) -> bool {
+        self.sources.is_empty()
+    }
+
     /// The first of the events that its caption tells.
     pub(crate) fn first_event(&self) -> EventId {
         self.sources.iter().copied().fold(self.event, EventId::min)
@@ -142,7 +149,7 @@ impl StoryStep {
     /// True if its caption tells this event.
     pub(crate) fn tells(&self, event: &sim_engine::TraceEvent) -> bool {
         let told = || self.sources.iter().chain([&self.event]);
-        told().any(|id| *id == event.id || Some(*id) == event.cause)
+        !self.is_ending() && told().any(|id| *id == event.id || Some(*id) == event.cause)
     }
 }
 
@@ -168,7 +175,8 @@ impl Story {
         let mut steps = Self::within(report, &Scene::of(report), whole, None).steps;
         let is_told = |step: &StoryStep| {
             let mut told = self.steps.iter();
-            told.any(|told| told.sources.iter().any(|source| step.sources.contains(source)))
+            step.is_ending()
+                || told.any(|told| told.sources.iter().any(|source| step.sources.contains(source)))
         };
         let faults = faults::all(&report.trace);
         let is_fault = |step: &StoryStep| {
@@ -193,7 +201,8 @@ impl Story {
         }
         if let Some(detection) = &scene.detection {
             drafts.retain(|draft| {
-                !detection.is_other_count(scene.meanings(draft.sources[0]), draft.node)
+                let Some(source) = draft.sources.first() else { return true };
+                !detection.is_other_count(scene.meanings(*source), draft.node)
             });
         }
         let outside = total - drafts.len();
@@ -220,7 +229,10 @@ impl Story {
 /// The time until which the captions of the scenario are valid. They describe the expected run: up
 /// to the first violation if that is unexpected, and not at all if the run differs in another way.
 fn captions_valid_until(report: &Report, scene: &Scene<'_>) -> Instant {
-    if report.is_met() || report.is_undecided() {
+    if report.is_met()
+        || report.is_undecided()
+        || report.is_own_incident() && report.unexpected_violation().is_some()
+    {
         return Instant::NEVER;
     }
     if report.unexpected_violation().is_none() {

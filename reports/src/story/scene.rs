@@ -16,6 +16,7 @@ use super::joint::Joint;
 use super::lesson::Lesson;
 use super::lookup::{ByNode, EventMap};
 use super::outages::{self, Explained};
+use super::script::Script;
 use super::terms::Term;
 use super::versions::Content;
 use crate::preset::{Detail, Preset};
@@ -175,6 +176,8 @@ pub(crate) struct Scene<'a> {
     pub(super) first_fault: Option<Instant>,
     pub(super) has_captions: bool,
     pub(crate) lesson: Lesson<'a>,
+    /// Present if the run is drawn as one incident.
+    pub(crate) script: Option<Script<'a>>,
     /// The violation that is explained.
     pub(crate) violation: Option<&'a TraceEvent>,
     /// The event at which it shows, if it is a failure, and the rows of that failure.
@@ -215,6 +218,7 @@ impl<'a> Scene<'a> {
             first_fault: None,
             has_captions: false,
             lesson: Lesson::of(trace),
+            script: None,
             violation: report.explained_violation().map(|(event, _)| event),
             failure: None,
             account: None,
@@ -228,6 +232,7 @@ impl<'a> Scene<'a> {
         // A poster compares the timelines of two runs, whatever they violate.
         if report.preset != Preset::Poster {
             scene.account = Account::of_failure(report, Detail::Lesson);
+            scene.script = Script::declared(report).filter(|_| !scene.lesson.is_declared());
         }
         if let Some(account) = &scene.account {
             let own = violations(trace).find(|(_, name)| *name == account.invariant);

@@ -110,6 +110,7 @@ pub(super) enum Command {
 }
 
 #[derive(Clone, Debug, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(crate) struct RunArguments {
     /// Scenario to run: NAME, NAME@VARIANT or a file
     #[arg(value_name = "SCENARIO", conflicts_with = "scenario")]
@@ -151,6 +152,9 @@ pub(crate) struct RunArguments {
     #[arg(long, value_name = "WIDTH", value_parser = super::column::pixels)]
     #[arg(conflicts_with_all = ["preset", "picture"])]
     pub(super) column: Option<u16>,
+    /// Explain a violation in a script by the steps that led to it, instead of a timeline
+    #[arg(long)]
+    pub(super) rows: bool,
     /// Content of figure and text: lesson or full
     #[arg(long, value_enum, value_name = "LEVEL", hide_possible_values = true)]
     #[arg(default_value_t = Detail::Lesson)]

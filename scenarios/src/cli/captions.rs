@@ -67,7 +67,7 @@ fn missing_event(scenario: &Scenario, report: &Report) -> Option<String> {
     let prepared = prepare(scenario, &report.system, None).ok()?;
     if let Some(index) = prepared.missing_decisive_event(&report.trace) {
         return Some(format!(
-            "note: `figure` is ignored for {}: after the earlier entries, no event fits \
+            "note: `figure` has no texts for {}: after the earlier entries, no event fits \
              `figure.shows[{index}]` and fills its placeholders\n",
             report.system
         ));

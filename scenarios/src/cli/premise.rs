@@ -24,7 +24,7 @@ const NO_PREMISE: [&str; 11] = [
     "events_max",
 ];
 
-/// True if the texts of `original` are still about `changed`, or were set, too.
+/// True if the texts of `original` are still about `changed`.
 pub(super) fn holds(original: &Scenario, changed: &Scenario) -> bool {
     let is_any_size = original.file.tags.iter().any(|tag| tag == ANY_SIZE);
     let resized = is_any_size.then(|| with_size_of(original, changed)).flatten();
@@ -38,7 +38,7 @@ pub(super) fn holds(original: &Scenario, changed: &Scenario) -> bool {
         premise.as_object_mut().and_then(|fields| fields.remove("seed"));
         premise
     });
-    original.title() != changed.title() || before == after
+    before == after
 }
 
 /// `original` with the number of nodes of `changed`, which can give a client another contact.
@@ -62,11 +62,17 @@ fn remove_fields(value: &mut Value, names: &[&str]) {
     }
 }
 
-/// Names the run by its changes, and leaves its captions to the protocol.
+/// Names the run by its changes, and leaves its captions to the protocol. A title or a lesson that
+/// was set, too, stays.
 pub(super) fn withdraw(report: &mut Report) {
-    report.title =
-        format!("{} with {}", report.scenario, report.changes_text().unwrap_or_default());
-    report.lesson.clear();
+    let given = |field: &str| {
+        report.changes.iter().filter_map(|it| it.strip_prefix(field)).next_back().map(str::to_owned)
+    };
+    let of_changes =
+        || format!("{} with {}", report.scenario, report.changes_text().unwrap_or_default());
+    let title = given("title=").unwrap_or_else(of_changes);
+    report.lesson = given("lesson=").unwrap_or_default();
+    report.title = title;
     for event in &mut report.trace.events {
         if let EventKind::Step { say, .. } = &mut event.what {
             *say = None;
@@ -90,8 +96,6 @@ const fn is_of_lesson(meaning: &Meaning) -> bool {
             | Meaning::Labeled(_)
             | Meaning::Measures { .. }
             | Meaning::Lanes(_)
-            | Meaning::Columns(_)
-            | Meaning::Tags(_)
             | Meaning::Omits(_)
             | Meaning::Concludes(_)
             | Meaning::Asks(_)

@@ -92,6 +92,7 @@ mod site;
 mod slides;
 mod sweep;
 mod topology;
+mod true_reasons;
 mod true_words;
 mod unjudged;
 mod unwritable;

@@ -1,6 +1,6 @@
 //! A participant releases locks and resumes the transactions and reads that waited for them.
 
-use sim_engine::{Key, NodeId, OpId};
+use sim_engine::{Key, NodeId, OpId, Wait, WaitKind};
 
 use super::{Doubt, Participant, PendingTxn};
 use crate::atomic_commit::facts::Fact;
@@ -8,6 +8,7 @@ use crate::atomic_commit::message::Message;
 use crate::atomic_commit::roles::Alarm;
 use crate::atomic_commit::state::{Plan, Txn, Waiter};
 use crate::atomic_commit::{Cx, Out};
+use crate::kit::caption;
 
 impl Participant {
     /// Cancels the timers of a transaction.
@@ -74,6 +75,8 @@ impl Participant {
             Ok(()) => out.send(reader.0, Message::Value { op: reader.1, value: self.value(key) }),
             Err(holder) => {
                 let waiter = Waiter::Reader(reader.0, reader.1);
+                let what = caption!("a read waits for a lock at {node}");
+                out.explain_wait(|| Some(Wait::new(WaitKind::Deadline, what)));
                 out.emit(Fact::LockWait { waiter, key, holder });
             }
         }

@@ -1,13 +1,14 @@
 //! Gets and puts: the coordinator contacts the homes of the key, or servers that stand in for them.
 
-use sim_engine::{Key, NodeId};
+use sim_engine::{Key, NodeId, Wait, WaitKind};
 
 use super::Server;
+use crate::dynamo::config::DynamoConfig;
 use crate::dynamo::facts::Fact;
 use crate::dynamo::message::{Alarm, Message};
 use crate::dynamo::mutants;
 use crate::dynamo::state::{Change, Context, Dot, Siblings, Version};
-use crate::kit::{Cx, Out, RequestId, Round};
+use crate::kit::{Cx, Out, RequestId, Round, caption};
 
 /// An operation that a server coordinates.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -22,6 +23,23 @@ pub(super) struct Coordination {
     /// Whether the time for the first replies is over.
     is_late: bool,
     is_complete: bool,
+}
+
+impl Coordination {
+    /// The home without which it has failed, if its quorum needs all of them.
+    fn lack(&self, config: &DynamoConfig, homes: &[NodeId]) -> Option<Wait> {
+        let (setting, quorum) = match self.put {
+            Some(_) => ("write_quorum", config.write_quorum),
+            None => ("read_quorum", config.read_quorum),
+        };
+        if self.is_complete || config.sloppy_quorum || quorum < config.replicas {
+            return None;
+        }
+        let needed = *homes.iter().find(|home| !self.round.has_reply(**home))?;
+        let template = "a quorum is {quorum} of {replicas} replicas, and {needed} does not reply";
+        let what = caption!(template, quorum, replicas = config.replicas, needed);
+        Some(Wait::new(WaitKind::Lack, what).by(setting, &quorum))
+    }
 }
 
 impl Server {
@@ -114,6 +132,7 @@ impl Server {
     ) {
         let Some(coordination) = self.coordinations.get_mut(&number) else { return };
         if coordination.is_late || coordination.is_complete {
+            out.explain_wait(|| coordination.lack(cx.config(), &self.homes));
             self.coordinations.remove(&number);
             return;
         }

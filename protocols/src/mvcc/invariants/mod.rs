@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::fmt::Debug;
 
 use sim_engine::{
-    Duration, End, Ending, EventId, Invariant, InvariantInfo, Look, Meaning, NodeId,
+    Duration, End, Ending, EventId, Excuse, Invariant, InvariantInfo, Look, Meaning, NodeId,
     OperationRecord, Reads, Recovery, Violation,
 };
 
@@ -18,8 +18,8 @@ use super::operation::{LOCK_TIMEOUT, Statement};
 use super::server::Database;
 use crate::kit::time_bounds::{Delays, Replies, Timeout};
 use crate::kit::{
-    OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered,
-    boxed, impairment, safety, servers, to_u64,
+    OPERATIONS_SUCCEED, OperationsSucceed, Precondition, REQUESTS_ANSWERED, RecoveringService,
+    RequestsAnswered, boxed, conditional, impairment, safety, servers, to_u64,
 };
 use observed::{Notes, Observed};
 
@@ -62,8 +62,8 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<MvccNode>>> {
         boxed::<_, AtEnd<snapshots::SnapshotReads>>(),
         boxed::<_, AtEnd<snapshots::FirstCommitterWins>>(),
         boxed::<_, AtEnd<snapshots::CommitsAreDurable>>(),
-        boxed::<_, RequestsAnswered<MvccNode>>(),
-        boxed::<_, OperationsSucceed<MvccNode>>(),
+        conditional::<_, EndlessWaits>(boxed::<_, RequestsAnswered<MvccNode>>()),
+        conditional::<_, EndlessWaits>(boxed::<_, OperationsSucceed<MvccNode>>()),
     ]
 }
 
@@ -123,13 +123,9 @@ impl<R: Rule> Invariant<MvccNode> for AtEnd<R> {
 /// A statement from the time of faults can time out, and the next one find its connection reset.
 pub(super) fn replies(config: &MvccConfig, nodes: usize, delays: Delays) -> Replies {
     let round_trip = delays.round_trip();
-    // Without a limit, a write waits for as long as another client pleases.
-    let lock = if config.lock_timeout > Duration::ZERO {
-        // A write waits for the head of the line, and then for each of the other clients.
-        config.lock_timeout.times(to_u64(nodes - 1))
-    } else {
-        Duration::secs(3_600)
-    };
+    // A write waits for the head of the line, and then for each of the other clients. Without a
+    // limit, `EndlessWaits` excuses a failure.
+    let lock = config.lock_timeout.times(to_u64(nodes - 1));
     let statement = config.client_retry + lock + round_trip.times(3);
     let timeouts = vec![
         Timeout::new(
@@ -148,12 +144,20 @@ pub(super) fn replies(config: &MvccConfig, nodes: usize, delays: Delays) -> Repl
     Replies::new(timeouts, config.client_give_up.times(2) + statement)
 }
 
+/// Without `lock_timeout`, a write waits for as long as another client pleases.
+#[derive(Clone, Copy, Debug, Default)]
+struct EndlessWaits;
+
+impl Precondition<MvccNode> for EndlessWaits {
+    fn excuse(&self, _: &Violation, recovery: &Recovery<'_, MvccNode>) -> Option<Excuse> {
+        let why = "without `lock_timeout`, a write can wait forever";
+        (recovery.config().lock_timeout == Duration::ZERO).then(|| Excuse::NoBound(why.to_owned()))
+    }
+}
+
 impl RecoveringService for Database {
     fn suspension(recovery: &Recovery<'_, MvccNode>) -> Option<String> {
         let config = recovery.config();
-        if config.lock_timeout == Duration::ZERO {
-            return Some("without `lock_timeout`, a write can wait forever".to_owned());
-        }
         let server: Vec<NodeId> = servers(recovery.node_list()).collect();
         impairment(recovery, &server).or_else(|| {
             replies(config, recovery.node_list().len(), Delays::usual(recovery))

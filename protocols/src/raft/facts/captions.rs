@@ -39,7 +39,8 @@ pub(super) fn of_commit(index: u64, value: &Payload, copies: &VoterCount) -> Cap
         "{copies} of {of} voters, a majority, confirm {value}: {node} commits log index {index}."
     };
     let is_members = matches!(value, Payload::Members(_));
-    let value = if is_members { "The configuration".to_owned() } else { value.to_string() };
+    let members = if copies.outgoing.is_some() { "The configuration" } else { "the configuration" };
+    let value = if is_members { members.to_owned() } else { value.to_string() };
     with_count(caption!(template, index, value), copies, ["copies", "of", "old_copies", "old_of"])
 }
 

@@ -78,6 +78,8 @@ pub(super) struct Tick<'a> {
     pub(super) is_urgent: bool,
     /// Whether the Sentinel decides nothing.
     pub(super) is_tilt: bool,
+    /// The length of the TILT that ends with this tick.
+    pub(super) ended_tilt: Option<Duration>,
     /// Whether the mutant `overlook-silence` is active.
     pub(super) overlooks_silence: bool,
 }
@@ -200,7 +202,8 @@ impl Monitored {
                     Some(at) if is_rebooting => ("no PONG", now.since(at)),
                     _ => ("role:slave", now.since(self.info.role_since)),
                 };
-                if self.kind == SubjectKind::Master {
+                // At the end of TILT, that has held up the decision, and not the timeout.
+                if self.kind == SubjectKind::Master && tick.ended_tilt.is_none() {
                     let length = time.max(self.link.unanswered_for(now));
                     let is_silent = silent > down_after || is_rebooting;
                     let wait = if is_silent { waits::for_master } else { waits::for_role };

@@ -99,6 +99,8 @@ pub struct Sentinel {
     failover: Failover,
     /// Since when the Sentinel decides nothing, because its clock jumped.
     tilt_since: Option<Instant>,
+    /// The same on the monotonic clock, and not renewed by a further jump.
+    tilt_began: Option<Instant>,
     last_tick: Instant,
     /// Clients that receive `+switch-master`.
     subscribers: BTreeSet<LinkId<Port>>,

@@ -42,6 +42,7 @@ impl Sentinel {
             leader_epoch: monitor.leader_epoch,
             failover: Failover::new(now),
             tilt_since: None,
+            tilt_began: None,
             last_tick: now,
             subscribers: BTreeSet::new(),
             disk: disk.clone(),

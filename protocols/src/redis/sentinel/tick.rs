@@ -27,7 +27,8 @@ impl Sentinel {
         if now.nanos() / 1_000_000_000 != self.last_tick.nanos() / 1_000_000_000 {
             self.assert_consistent(cx);
         }
-        self.check_clock(cx, now, out);
+        let ended_tilt = self.check_clock(cx, now, out);
+        out.explain_wait(|| ended_tilt.map(waits::for_end_of_tilt));
         let mut tick = Tick {
             now,
             config: &cx.config().sentinel,
@@ -36,6 +37,7 @@ impl Sentinel {
             hello: Arc::new(self.hello(cx)),
             is_urgent: false,
             is_tilt: self.tilt_since.is_some(),
+            ended_tilt,
             overlooks_silence: cx.mutant(OVERLOOK_SILENCE),
         };
         // Pings and `INFO` continue during TILT, so their results are recent when it ends.
@@ -78,8 +80,8 @@ impl Sentinel {
         self.ask_sentinels(cx, is_due, out);
     }
 
-    /// Enters or leaves the mode TILT.
-    fn check_clock(&mut self, cx: &Cx<'_>, now: Instant, out: &mut Out) {
+    /// Enters or leaves the mode TILT. Returns its length if it ends.
+    fn check_clock(&mut self, cx: &Cx<'_>, now: Instant, out: &mut Out) -> Option<Duration> {
         let gap = now.since(self.last_tick);
         // After a pause of the process or a clock jump, instances can seem silent although they
         // have replied (`sentinelCheckTiltCondition`).
@@ -87,6 +89,7 @@ impl Sentinel {
         self.last_tick = now;
         if is_wrong && !cx.mutant(IGNORE_TILT) {
             self.tilt_since = Some(now);
+            self.tilt_began.get_or_insert_with(|| cx.monotonic());
             let jump = if gap > TILT_TRIGGER {
                 tenths(gap).to_string()
             } else {
@@ -97,9 +100,10 @@ impl Sentinel {
             && !cx.mutant(ENDLESS_TILT)
         {
             self.tilt_since = None;
-            out.explain_wait(|| Some(waits::for_end_of_tilt(TILT_PERIOD)));
             out.emit(Fact::Sentinel(SentinelEvent::TiltExited));
+            return self.tilt_began.take().map(|began| cx.monotonic().since(began));
         }
+        None
     }
 }
 

@@ -82,6 +82,15 @@ impl Connector {
         self.settings.reconnect == Reconnect::Automatic
     }
 
+    /// No server serves while the ensemble starts, so a client waits for its first session at its
+    /// `contact`. That ends one session timeout into the run, since the server may be down.
+    fn stays_with_contact(&self) -> bool {
+        let settings = &self.settings;
+        let is_starting = self.last_connected.is_none() && self.now < Instant::ZERO + self.timeout;
+        settings.keeps_contact
+            || (is_starting && settings.contact.is_some() && !settings.leaves_contact)
+    }
+
     fn server(&self) -> Option<NodeId> {
         self.servers.get(usize::try_from(self.target).ok()?).copied()
     }
@@ -121,7 +130,7 @@ impl Connector {
         if self.session.is_some() || !self.is_automatic() {
             self.fail_commands(CONNECTION_LOSS, out);
         }
-        if self.is_automatic() && !self.settings.keeps_contact {
+        if self.is_automatic() && !self.stays_with_contact() {
             self.target = (self.target + 1) % self.server_count();
         }
         self.pause(State::Closed, out);

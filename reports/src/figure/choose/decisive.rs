@@ -7,14 +7,51 @@ use sim_engine::{Action, DropCause, EventId, EventKind, Instant, NodeId, TraceEv
 use super::fold::Chosen;
 use super::pick::is_open;
 use super::rounds::moments_of;
-use crate::story::{Op, Scene, Story, Window, script, words};
+use crate::sort::Sort;
+use crate::story::lesson::Decisive;
+use crate::story::{Op, Scene, Story, Window, script, usual, words};
 
 /// The indices of the decisive messages.
-pub(super) fn messages(scene: &Scene<'_>) -> Vec<usize> {
+pub(super) fn messages(scene: &Scene<'_>, story: &Story) -> Vec<usize> {
     if !scene.lesson.is_declared() {
-        return intercepted(scene);
+        let mut all = [intercepted(scene), of_script(scene, story)].concat();
+        all.order();
+        all.dedup();
+        return all;
     }
     (0..scene.messages.len()).filter(|i| scene.lesson.has_message(scene.messages[*i].id)).collect()
+}
+
+/// The time until which each step of a story is shown.
+pub(crate) fn ends_of_steps(scene: &Scene<'_>, story: &Story) -> Vec<Instant> {
+    let decisive = messages(scene, story);
+    let pairs = story.steps.windows(2);
+    let ends = pairs.map(|pair| pair[0].shown_until(scene, &pair[1], &decisive));
+    ends.chain(story.steps.last().map(|last| last.at)).collect()
+}
+
+/// The messages that a changed lesson has chosen, and those of the usual events that are told.
+fn of_script(scene: &Scene<'_>, story: &Story) -> Vec<usize> {
+    const ARROWS_MAX: usize = 30;
+    let Some(script) = scene.script else { return Vec::new() };
+    let chosen = script.chosen.iter().filter_map(|id| scene.causes.get(id));
+    let chosen =
+        chosen.filter_map(|event| Decisive { event, caption: None, label: None }.message());
+    let mut all: Vec<usize> =
+        chosen.filter_map(|id| scene.messages.iter().position(|it| it.id == id)).collect();
+    let occurrences = usual::occurrences(scene);
+    let mut steps: Vec<_> = story.steps.iter().collect();
+    steps.order_by(|step| -step.score);
+    for step in steps {
+        for usual in occurrences.iter().filter(|it| step.sources.contains(&it.fact.id)) {
+            let mut own = usual.messages(scene);
+            own.retain(|index| !all.contains(index));
+            if all.len() + own.len() <= ARROWS_MAX {
+                all.extend(own);
+            }
+        }
+    }
+    all
 }
 
 /// The indices of the messages in the figure that a step loses or holds back as they arrive.

@@ -130,7 +130,7 @@ impl<'s, 'a> Ranking<'s, 'a> {
             let last = if is_brief { story.steps.last() } else { None };
             base.ops.retain(|i| last.is_none_or(|step| scene.ops[*i].from <= step.at));
         }
-        let decisive = decisive::messages(scene);
+        let decisive = decisive::messages(scene, story);
         let mut ops = decisive::ops(scene, &decisive);
         ops.retain(|op| base.streams.iter().all(|it| it.client != scene.ops[*op].client));
         let decisive_ops = ops.len();
@@ -178,6 +178,7 @@ impl<'s, 'a> Ranking<'s, 'a> {
         let is_normal = |fold: &&Fold| {
             self.base.detail == Detail::Full
                 || (self.chain.is_empty()
+                    && self.scene.script.is_none()
                     && self.scene.first_fault().is_some_and(|at| fold.at < at))
         };
         let routine =

@@ -9,6 +9,7 @@ use super::pick::{causes_of, is_mentioned, lost_in};
 use super::rounds::Round;
 use crate::report::violations;
 use crate::sort::{IntoSet, Sort};
+use crate::story::script::Script;
 use crate::story::{Fate, Message, Scene, Story, episode};
 
 pub(super) fn hide(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
@@ -24,7 +25,8 @@ pub(super) fn hide(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
             round.score = 0;
         }
     }
-    if is_crowded(scene) || episode::is_needed(scene) {
+    let has_stories = scene.script.is_some_and(Script::chooses_messages);
+    if is_crowded(scene) || episode::is_needed(scene) || has_stories {
         hide_all_but_causes(scene, story, rounds);
     }
 }
@@ -36,7 +38,7 @@ pub(super) fn is_crowded(scene: &Scene<'_>) -> bool {
 
 /// Keeps the exchanges that cause a step directly, and the messages of clients.
 fn hide_all_but_causes(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
-    let steps = story.steps.iter().filter(|step| step.sign.is_none());
+    let steps = story.steps.iter().filter(|step| step.sign.is_none() && !step.is_ending());
     let causes: Vec<&Message<'_>> = steps.filter_map(|step| scene.received(step.event)).collect();
     for round in rounds {
         let first = &scene.messages[round.messages[0]];

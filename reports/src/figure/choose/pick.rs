@@ -135,7 +135,7 @@ impl Weights {
             }
             *weights.effects.get_or_insert(cause, 0) += relevance(&event.what);
         }
-        for step in &story.steps {
+        for step in story.steps.iter().filter(|step| !step.is_ending()) {
             weights.step_causes.extend(scene.causes.get(&step.event).and_then(|event| event.cause));
             for (id, hop) in causes_of(scene, step.event) {
                 let relevance = weights.towards_steps.entry(id).or_default();

@@ -69,6 +69,9 @@ fn shown_states(frame: &Frame<'_>, node: sim_engine::NodeId) -> Vec<StateSpan> {
             Some(_) | None => shown.push(state),
         }
     }
+    if frame.scene.script.is_some() && frame.chosen.detail == crate::preset::Detail::Lesson {
+        shown = super::elections::fold(frame.scene, &shown);
+    }
     for lapse in frame.scene.lapses(node) {
         let has_lapse = |state: &StateSpan| state.from <= lapse.from && lapse.from < state.to;
         if let Some(index) = shown.iter().position(has_lapse) {
@@ -113,6 +116,9 @@ fn pill_text(frame: &Frame<'_>, states: &[StateSpan], bar: &Bar, is_known: bool)
     let next = states.get(1);
     let width = bar.rect.w;
     let role = state.label();
+    if role == super::elections::REPEATED {
+        return Some(role.to_owned());
+    }
     let is_hatched = bar.style == BarStyle::Hatched;
     let followed = state.replicated().map(|leader| format!("replica of {}", frame.name(leader)));
     if let Some(text) = followed.filter(|text| width > Font::PILL.width(text) + 400) {

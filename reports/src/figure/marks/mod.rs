@@ -8,6 +8,7 @@ mod chain;
 pub(crate) mod clients;
 mod crashes;
 mod detection;
+mod elections;
 mod health;
 mod joint;
 pub(crate) mod losses;

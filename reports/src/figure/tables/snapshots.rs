@@ -100,6 +100,12 @@ pub(crate) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
     }
     shots.push(shot(scene, chosen.end_shot, &end_words(scene, chosen)));
     drop_what_shows_nothing(scene, &mut shots);
+    // A loss can show as a difference between two tables that each agree.
+    let may_agree = scene.script.is_none() || scene.violation.is_some();
+    if !may_agree && chosen.detail == crate::preset::Detail::Lesson {
+        let first = shots.iter().position(|shot| shot.difference.is_some());
+        shots.drain(..first.unwrap_or(shots.len()));
+    }
     shots
 }
 

@@ -6,6 +6,7 @@ use sim_engine::{
 
 use super::{Drafts, Kind};
 use crate::story::groups::Shared;
+use crate::story::holdings::Holding;
 use crate::story::scene::StateSpan;
 use crate::story::sentence::Sentence;
 use crate::story::{fault_words, returns, wipes, words};
@@ -116,7 +117,10 @@ impl Drafts<'_, '_> {
         let has_written = earlier.any(|other| {
             other.node == event.node && matches!(other.what, EventKind::Written { .. })
         });
-        let template = match (is_erased, has_written) {
+        // A server that has written only its configuration returns without its data.
+        let is_empty = self.scene.holding(node, event.at).and_then(Holding::keys) == Some(0);
+        let has_state = has_written && !is_empty;
+        let template = match (is_erased, has_state) {
             (true, _) => "{node} restarts with an empty disk.",
             (false, true) => "{node} restarts with the state on its disk.",
             (false, false) => "{node} restarts.",
@@ -127,7 +131,7 @@ impl Drafts<'_, '_> {
             sentence.append(&Sentence::plain(format!("It returns as {role}.")));
         }
         self.push(event, sentence, 84, (Kind::Restart, 6));
-        if !is_erased && has_written && role.is_none() {
+        if !is_erased && has_state && role.is_none() {
             self.share(Shared::Restart);
         }
     }

@@ -1,6 +1,7 @@
 //! Captions of all events that may become steps of the story, with their scores.
 
 mod faults;
+mod incident;
 
 use std::collections::BTreeSet;
 
@@ -37,6 +38,8 @@ pub(super) enum Kind {
     Operation,
     Command,
     Violation,
+    /// How things stand at the end of a script.
+    Ending,
 }
 
 /// The scenario describes an event at most this much later.
@@ -76,8 +79,8 @@ impl Draft {
     }
 
     /// The order of the story. Violations follow the events that caused them.
-    pub(super) fn order(&self) -> (Instant, bool, EventId) {
-        (self.at, self.kind == Kind::Violation, self.event)
+    pub(super) fn order(&self) -> (Instant, bool, bool, EventId) {
+        (self.at, self.kind == Kind::Ending, self.kind == Kind::Violation, self.event)
     }
 
     /// True if `caption` is simultaneous or slightly later.
@@ -149,6 +152,8 @@ pub(super) fn all(report: &Report, scene: &Scene<'_>, valid_until: Instant) -> V
     }
     if scene.lesson.is_declared() {
         drafts.keep_lesson();
+    } else if let Some(script) = scene.script {
+        drafts.tell_incident(script);
     } else if !scene.has_captions() {
         drafts.keep_decisions();
     }
@@ -198,7 +203,7 @@ impl<'a> Drafts<'_, 'a> {
             self.push(event, sentence, score, (Kind::Fact(fact.name), repeat_cost));
         } else if let EventKind::Violated { why, .. } = &event.what {
             let mut sentence = Sentence::plain("Violation:".to_owned());
-            sentence.append(&self.foreign(&words::first_clauses(why)));
+            sentence.append(&self.foreign(&words::spoken(&words::first_clauses(why))));
             // Further violations mostly follow from the explained one.
             let is_explained = self.scene.violation.is_some_and(|it| it.id == event.id);
             self.push(event, sentence, 100 + i32::from(is_explained), (Kind::Violation, 14));

@@ -7,11 +7,12 @@ use super::faults::Hindrance;
 use super::landmarks::is_open_lack;
 use super::reason::{Kind, Reason};
 use super::standstill::has_led_since;
+use super::validity::ALL_DOWN;
 use super::walk::Walk;
 use crate::story::Window;
 
 /// If a part blames a voter that is down, gives the time without a majority to what a node has
-/// lacked meanwhile.
+/// lacked meanwhile. A lack that names it as `{needed}` gets all of its time.
 pub(super) fn split(walk: &Walk<'_, '_>, part: Part) -> Vec<Part> {
     match lack_during(walk, &part).or_else(|| down_together(walk, &part)) {
         Some(inner) => part.around(inner),
@@ -38,7 +39,7 @@ fn down_together(walk: &Walk<'_, '_>, part: &Part) -> Option<Part> {
         return None;
     }
     let values = vec![("others", Detail::Nodes(nodes))];
-    let what = Caption { template: "{others} and {node} are down", values };
+    let what = Caption { template: ALL_DOWN, values };
     Some(Part { span: part.span, reason: Reason::captioned(walk.scene, Kind::Fault, last, what) })
 }
 
@@ -50,6 +51,10 @@ fn lack_during(walk: &Walk<'_, '_>, part: &Part) -> Option<Part> {
     let of_step = |step: &TraceEvent| {
         walk.scene.trace.meanings(step).iter().find_map(|meaning| {
             let Meaning::Waited(wait) = meaning else { return None };
+            if is_open_lack(wait) && wait.what.values.contains(&("needed", Detail::Node(node))) {
+                let span = Window { from: from.max(blamed.from), to: to.min(blamed.to) };
+                return Some(Part { span, reason: Reason::declared(walk.scene, step.node?, wait) });
+            }
             let voters = voters_of(wait).filter(|voters| voters.contains(&node))?;
             if has_led_since(walk.scene, step, from) {
                 return None;

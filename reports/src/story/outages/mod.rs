@@ -17,6 +17,7 @@ mod reason;
 mod standstill;
 #[cfg(test)]
 mod tests;
+mod validity;
 mod walk;
 
 pub(crate) use landmarks::is_open_lack;

@@ -114,6 +114,10 @@ impl Reason {
         }
     }
 
+    pub(super) fn idle(scene: &Scene<'_>, client: NodeId) -> Self {
+        Self::of_node(scene, Kind::Wait, client, "{node} is idle until its next operation")
+    }
+
     pub(super) fn work() -> Self {
         Self::new(Kind::Work, "messages and syncs take their time")
     }

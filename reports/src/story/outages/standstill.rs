@@ -4,8 +4,9 @@ use sim_engine::{Caption, Detail, Ending, EventKind, Instant, Meaning, NodeId, T
 
 use super::Part;
 use super::faults::{Hindrance, Hop};
-use super::landmarks::{ended_rule, is_open_lack};
+use super::landmarks::{ended_rule, is_open_lack, waits};
 use super::reason::{Kind, Reason, Setting};
+use super::validity::ALL_DOWN;
 use super::walk::Walk;
 use crate::sort::Sort;
 use crate::story::{Fate, Op, Scene, Window};
@@ -159,7 +160,7 @@ fn all_down(scene: &Scene<'_>, fault: &Hindrance<'_>) -> Option<Reason> {
     }
     let last = nodes.pop()?;
     let values = vec![("others", Detail::Nodes(nodes))];
-    let what = Caption { template: "{others} and {node} are down", values };
+    let what = Caption { template: ALL_DOWN, values };
     Some(Reason::captioned(scene, Kind::Fault, last, what))
 }
 
@@ -275,6 +276,10 @@ fn obstacle<'a>(
     };
     let current = declared(searched).filter(|found| found.0.at >= span.from || !is_outdated(found));
     let (last, obstacle) = current.max_by_key(|(_, found)| found.is_lack())?;
+    // A rule without a setting often follows from one with a setting that refuses meanwhile.
+    let meanwhile = declared(searched).skip_while(|(_, found)| !found.is_like(obstacle));
+    let cause = meanwhile.filter(|(_, found)| !obstacle.is_lack() && found.has_setting()).last();
+    let (last, obstacle) = cause.unwrap_or((last, obstacle));
     let first = declared(span).find(|(_, found)| found.is_like(obstacle));
     Some((obstacle.reason(scene), first.map_or(last, |(event, _)| event)))
 }
@@ -303,6 +308,10 @@ impl<'a> Obstacle<'a> {
 
     const fn is_lack(self) -> bool {
         matches!(self, Self::Lack(..))
+    }
+
+    const fn has_setting(self) -> bool {
+        matches!(self, Self::Rule { setting, .. } if !setting.is_empty())
     }
 
     fn is_like(self, other: Self) -> bool {
@@ -342,7 +351,7 @@ pub(super) fn of_attempt(walk: &Walk<'_, '_>, span: Window) -> Option<Found> {
     fault(walk, span).map(found).or_else(waiting_server).or_else(|| refusal(walk, span))
 }
 
-/// The obstacle that a server has declared when it got the last message of the client in `span`.
+/// The obstacle or wait that a server has declared on the last message of the client in `span`.
 fn refusal(walk: &Walk<'_, '_>, span: Window) -> Option<Found> {
     let scene = walk.scene;
     let events = scene.events_between(span.from, span.to);
@@ -350,12 +359,16 @@ fn refusal(walk: &Walk<'_, '_>, span: Window) -> Option<Found> {
     let request = messages.filter(|sent| sent.from == walk.client && !sent.routine).last()?;
     let Fate::Arrived { event, .. } = request.fate else { return None };
     let arrival = scene.causes.get(&event).copied()?;
-    let obstacle = obstacles_of(scene, arrival).next()?;
-    Some(Found::lasting(obstacle.reason(scene)))
+    let obstacle = obstacles_of(scene, arrival).next().map(|found| found.reason(scene));
+    let wait = waits(scene, arrival).find(|wait| wait.length.is_none() && wait.setting.is_none());
+    obstacle.or_else(|| Some(Reason::declared(scene, request.to, wait?))).map(Found::lasting)
 }
 
 /// The times at which the client has turned to a server.
-fn attempts(walk: &Walk<'_, '_>, span: Window) -> impl Iterator<Item = (Instant, NodeId)> {
+pub(super) fn attempts(
+    walk: &Walk<'_, '_>,
+    span: Window,
+) -> impl Iterator<Item = (Instant, NodeId)> {
     let events = walk.scene.events_between(span.from, span.to);
     events.filter(|event| event.node == Some(walk.client)).filter_map(|event| match event.what {
         EventKind::Sent { to, .. } | EventKind::Dialed { to, .. } => Some((event.at, to)),

@@ -159,12 +159,14 @@ impl Scenario {
         let mut overrides = self.overrides;
         let mut has_own_figure = false;
         let is_any_size = self.file.tags.iter().any(|tag| tag == "any-size");
+        let mut groups = document.value["nodes"].as_array().into_iter().flatten();
+        let size = groups.find_map(|group| group["count"].as_u64()).unwrap_or(u64::MAX);
         for words in sets.iter().map(S::as_ref) {
             let field = words.split(['.', '=']).next();
             // The decisive events name nodes and systems, and a figure of charts names those.
             let is_outdated = self.file.figure.as_ref().is_some_and(|figure| match field {
                 Some("systems") if words.split(['.', '=']).nth(2) == Some("config") => false,
-                Some("nodes") if is_any_size && is_size(words) => false,
+                Some("nodes") if size_in(words).is_some_and(|n| is_any_size || n >= size) => false,
                 Some("nodes" | "cast" | "systems") => {
                     !figure.shows.is_empty() || figure.outage.is_some()
                 }
@@ -358,7 +360,7 @@ fn split_variant(argument: &str) -> (&str, Option<&str>) {
     }
 }
 
-/// True if a change, `PATH=VALUE`, sets only the number of nodes.
-fn is_size(words: &str) -> bool {
-    words.strip_prefix("nodes=").is_some_and(|count| count.parse::<u64>().is_ok())
+/// The number of nodes, if a change, `PATH=VALUE`, sets only that.
+fn size_in(words: &str) -> Option<u64> {
+    words.strip_prefix("nodes=")?.parse().ok()
 }

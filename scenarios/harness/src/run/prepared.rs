@@ -70,6 +70,8 @@ pub struct Prepared {
     subjects: Vec<Vec<Meaning>>,
     /// The decisive events.
     figure: Lesson,
+    /// The usual stories of the protocol, if a run is drawn as the incident of its script.
+    stories: Option<&'static [sim_engine::UsualStory]>,
     logs: Option<Logs>,
     pub(super) runner: Box<dyn Runner>,
 }
@@ -122,7 +124,13 @@ pub fn prepare(
         .map_err(|complaint: Complaint| scenario.problem_in(index, complaint, &refusal))?;
     let Built { runner, subtitle, subjects, lesson, exemptions, has_clients, logs, .. } = built;
     let warnings = built.warnings.into_iter().map(|warning| scenario.document.problem(warning));
+    // Under random faults, in a user's code and with a mutant, a violation is a bug to look for.
+    let is_model = logs.is_none() && scenario.registry.setup.is_none();
+    let is_taught =
+        mutant.is_none_or(|(_, is_override)| !is_override && scenario.file.has_figure());
+    let is_script = scenario.file.chaos.is_none() && is_model && is_taught;
     Ok(Prepared {
+        stories: is_script.then_some(built.stories),
         scenario: scenario.label(),
         system: system.to_owned(),
         protocol: entry.name,
@@ -306,6 +314,9 @@ pub(crate) fn run_with_deviations(
     unmet.extend(deviations.iter().map(|deviation| deviation.why.clone()));
     if matches!(recording, Recording::Everything) {
         prepared.figure.declare_outage(&mut trace);
+        if let Some(stories) = prepared.stories.filter(|_| !has_panicked) {
+            prepared.figure.declare_script(stories, &mut trace);
+        }
         // A figure says itself which messages matter.
         if prepared.value.get("figure").is_none_or(Value::is_null) {
             prepared.runner.declare_filters(&mut trace);

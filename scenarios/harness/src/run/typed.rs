@@ -115,6 +115,7 @@ pub fn build_with<P: Protocol + 'static>(
         has_clients,
         warnings,
         chaos_times,
+        stories: P::STORIES,
         logs: None,
         invariants: None,
     })

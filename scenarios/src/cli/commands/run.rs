@@ -265,6 +265,9 @@ pub(super) fn report(
     let record = if needs_all_events(scenario, arguments) { recorded } else { abridged };
     let mut report = report_with(record, prepared, seed, command_of(scenario, seed, arguments));
     proved_waits::keep(scenario, prepared, &mut report);
+    if arguments.rows {
+        report.subject = report.first_violated().map(str::to_owned);
+    }
     let report = drawn_as(report, arguments.preset, arguments.detail);
     Report { changes: arguments.sets.clone(), ..report }
 }
@@ -312,6 +315,7 @@ fn command_of(scenario: &Scenario, seed: u64, arguments: &RunArguments) -> Strin
     let mut changes = vec![format!("--seed {seed}")];
     changes.extend(command::changes(system, &arguments.sets, mutant));
     changes.extend(arguments.randomize.then(|| "--randomize".to_owned()));
+    changes.extend(arguments.rows.then(|| "--rows".to_owned()));
     command::command(scenario, &changes)
 }
 

@@ -373,6 +373,14 @@ pub enum Meaning {
     /// First event: the figure omits a part such as `lens` or `tables`, or the messages of this
     /// [kind](super::Payload::kind). Decisive events stay.
     Omits(String),
+    /// First event: the run follows a script, and is drawn as one incident unless it is a lesson.
+    #[doc(hidden)]
+    Script {
+        /// Those of its protocol.
+        stories: &'static [crate::UsualStory],
+        /// The events of the scenario's `figure` that have occurred; `None` without a `figure`.
+        chosen: Option<Vec<EventId>>,
+    },
     /// First event: the result of a lesson in one sentence, with the values of this run.
     #[doc(hidden)]
     Concludes(String),

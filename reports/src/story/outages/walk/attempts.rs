@@ -110,8 +110,7 @@ impl<'s, 'a> Walk<'s, 'a> {
     ) -> Option<&'a TraceEvent> {
         let is_end = |it: &TraceEvent| matches!(it.what, EventKind::Finished { .. });
         let begin = self.last_of(node, invoked.at, invoked.id, is_end);
-        let idle = "{node} is idle until its next operation";
-        let reason = Reason::of_node(self.scene, Kind::Wait, node, idle);
+        let reason = Reason::idle(self.scene, node);
         let since = begin.map_or(self.outage.from, |end| end.at);
         let kind = WaitKind::Pause;
         self.on_interval(Interval {

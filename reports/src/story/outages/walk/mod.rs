@@ -13,7 +13,7 @@ use self::attempts::Repeats;
 use super::faults::{Hindrance, Hop, blame_drop};
 use super::landmarks::{Landmarks, ended_rule};
 use super::reason::{Kind, Reason};
-use super::{Part, endless, majority, standstill};
+use super::{Part, endless, majority, standstill, validity};
 use crate::story::{Scene, Window, before};
 
 /// Periodic work checks a rule this soon after the step from which its time runs.
@@ -152,6 +152,8 @@ impl<'s, 'a> Walk<'s, 'a> {
         if !self.has_ended {
             parts = parts.into_iter().flat_map(|part| endless::correct(&self, part)).collect();
         }
+        join_equal(&mut parts);
+        parts = parts.into_iter().flat_map(|part| validity::check(&self, part)).collect();
         join_equal(&mut parts);
         parts
     }

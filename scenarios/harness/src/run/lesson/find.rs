@@ -66,6 +66,28 @@ pub(super) fn all<'e>(entries: &'e [Entry], trace: &Trace) -> Result<Found<'e>, 
     Ok(Found { marked, last_events })
 }
 
+/// The events of those entries that occur. After a missing one only facts count: the messages of
+/// another course of events would not fit together.
+pub(super) fn occurring(entries: &[Entry], trace: &Trace) -> Vec<EventId> {
+    let mut marked: Vec<Marked> = Vec::new();
+    let mut now = Instant::ZERO;
+    let mut is_on_course = true;
+    for entry in entries {
+        let is_wanted = is_on_course || matches!(entry.wanted, Wanted::Fact(_));
+        let found = events(entry, trace, now.max(entry.not_before), &marked);
+        let Some(mut found) = found.filter(|_| is_wanted) else {
+            is_on_course = false;
+            continue;
+        };
+        if let Some(&last) = found.last() {
+            now = trace.events[last].at;
+            found.extend(rest_of_round(entry, trace, last));
+        }
+        marked.extend(found.into_iter().map(|index| (index, Meaning::Decisive { caption: None })));
+    }
+    marked.iter().map(|(index, _)| trace.events[*index].id).collect()
+}
+
 /// Marks the events of an entry; `None` if a placeholder has no value.
 fn decisive(entry: &Entry, found: &[usize], trace: &Trace) -> Option<Vec<Marked>> {
     let last = *found.last()?;

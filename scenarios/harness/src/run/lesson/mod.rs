@@ -9,7 +9,7 @@ mod values;
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Instant, Meaning, NodeId, Trace};
+use sim_engine::{Instant, Meaning, NodeId, Trace, UsualStory};
 
 use crate::file::QuestionFile;
 pub(crate) use check::check;
@@ -98,6 +98,16 @@ impl Lesson {
             meanings.push(meaning);
             trace.declare(index, meanings);
         }
+    }
+
+    /// Marks the run of a script. Its figure keeps the decisive events that occur, also if the
+    /// lesson does not apply.
+    pub(super) fn declare_script(&self, stories: &'static [UsualStory], trace: &mut Trace) {
+        let Some(first) = trace.events.first().filter(|_| self.outage.is_none()) else { return };
+        let chosen = (!self.entries.is_empty()).then(|| find::occurring(&self.entries, trace));
+        let mut meanings = trace.meanings(first).to_vec();
+        meanings.push(Meaning::Script { stories, chosen });
+        trace.declare(0, meanings);
     }
 
     /// Selects the figure of an outage. It needs no particular events, so any run can have it.

@@ -1,0 +1,202 @@
+//! The captions of a script: each step with its result, what the protocol does about it, and how
+//! things stand at the end.
+
+use sim_engine::{Caption, Detail, Ending, EventKind, NodeId, Operation, Reply};
+
+use super::{Draft, Drafts, Kind};
+use crate::story::scene::{Op, Scene};
+use crate::story::script::{self, Script};
+use crate::story::sentence::Sentence;
+use crate::story::usual::{self, Occurrence};
+use crate::story::{ending, words};
+
+/// The ranks of captions. A fact outside the usual stories keeps its weight, up to `UNUSUAL_MAX`.
+const ENDING: i32 = 120;
+const STEP: i32 = 98;
+const CHOSEN: i32 = 96;
+const REACTION: i32 = 94;
+const RESULT: i32 = 93;
+const FAULT_END: i32 = 92;
+const UNUSUAL_MAX: i32 = 91;
+const PART_OF_REACTION: i32 = 88;
+const OPERATION: i32 = 80;
+const PART_OF_OPERATION: i32 = 70;
+/// What a story loses when it is told again.
+const REPETITION: i32 = 12;
+/// A lighter fact is a detail of the protocol.
+const UNUSUAL_MIN: i32 = 55;
+
+impl<'a> Drafts<'_, 'a> {
+    pub(super) fn tell_incident(&mut self, script: Script<'_>) {
+        let scene = self.scene;
+        let occurrences = usual::occurrences(scene);
+        let is_kept = |draft: &Draft| {
+            script.chosen.contains(&draft.event)
+                || occurrences.iter().any(|it| it.fact.id == draft.event)
+        };
+        let kept: Vec<Draft> = self.list.iter().filter(|it| is_kept(it)).cloned().collect();
+        self.keep_decisions();
+        self.list.retain(|draft| !is_kept(draft));
+        self.list.extend(kept);
+        for draft in self.list.iter_mut().filter(|draft| !draft.is_decision) {
+            rank(draft, script, &occurrences);
+        }
+        self.join_equal_faults();
+        self.add_starts();
+        for index in script::ops(scene) {
+            self.add_result(&scene.ops[index]);
+        }
+        if let Some(last) = scene.events_back_from(sim_engine::Instant::NEVER).next() {
+            let end = sim_engine::TraceEvent {
+                at: last.at.max(scene.trace.end),
+                node: None,
+                ..last.clone()
+            };
+            self.push(&end, Sentence::plain(ending::sentence(scene)), ENDING, (Kind::Ending, 0));
+            if let Some(draft) = self.list.last_mut() {
+                draft.sign = None;
+                draft.sources.clear();
+            }
+        }
+    }
+
+    /// Tells a fault of several nodes once, and counts its repetitions.
+    fn join_equal_faults(&mut self) {
+        let node_list = &self.scene.trace.node_list;
+        let is_fault = |draft: &Draft| matches!(draft.kind, Kind::Fault | Kind::FaultEnd);
+        let mut faults: Vec<Draft> = self.list.extract_if(.., |it| is_fault(it)).collect();
+        while !faults.is_empty() {
+            let mut first = faults.remove(0);
+            let predicate = |it: &Draft| Some(it.sentence.without(it.sentence.nodes().next()?));
+            let is_twin = |it: &mut Draft| {
+                it.at == first.at
+                    && it.node.is_some()
+                    && predicate(it).is_some()
+                    && predicate(it) == predicate(&first)
+            };
+            let twins: Vec<Draft> = faults.extract_if(.., is_twin).collect();
+            let is_like = |one: &Draft, other: &Draft| one.sentence.text() == other.sentence.text();
+            let again: Vec<Draft> = faults.extract_if(.., |it| is_like(it, &first)).collect();
+            let is_of_twin = |it: &mut Draft| {
+                twins.iter().any(|twin| is_like(twin, it))
+                    && again.iter().any(|own| own.at == it.at)
+            };
+            let of_twins: Vec<Draft> = faults.extract_if(.., is_of_twin).collect();
+            if let Some(last) = again.last() {
+                let count = again.len() + 1;
+                let last = words::moment(last.at);
+                first.sentence.append(&Sentence::plain(format!(
+                    "This happens {count} times, last at {last}."
+                )));
+            }
+            let nodes: Vec<NodeId> = twins.iter().filter_map(|twin| twin.node).collect();
+            if !nodes.is_empty() {
+                let names = words::and_list(&words::names(node_list, &nodes));
+                first.sentence.append(&Sentence::plain(format!("The same goes for {names}.")));
+            }
+            first.sources.extend(twins.iter().chain(&again).chain(&of_twins).map(|it| it.event));
+            first.is_merged = first.sources.len() > 1;
+            self.list.push(first);
+        }
+    }
+
+    /// The nodes that a step starts.
+    fn add_starts(&mut self) {
+        let scene = self.scene;
+        for step in script::steps(scene) {
+            let is_start = |event: &&sim_engine::TraceEvent| {
+                matches!(event.what, EventKind::Started { incarnation: 0 }) && event.id > step.id
+            };
+            if !script::did(step, "start") || self.described.contains(&step.id) {
+                continue;
+            }
+            for event in scene.events_at(step.at).filter(is_start) {
+                let Some(node) = event.node else { continue };
+                let sentence = Sentence::of_node("{node} starts.", node, &scene.trace.node_list);
+                self.push(event, sentence, STEP, (Kind::Restart, 6));
+            }
+        }
+    }
+
+    /// The result of an operation that a step has begun.
+    fn add_result(&mut self, op: &Op<'a>) {
+        let scene = self.scene;
+        let end = op.end.map_or(op.invoked, |(_, event, _)| event);
+        if let Some(failure) = self.list.iter_mut().find(|it| it.event == end) {
+            failure.score = RESULT;
+            failure.repeat_cost = 3;
+            return;
+        }
+        let (Some((.., Ending::Ok(reply))), Some(event)) = (op.end, scene.causes.get(&end)) else {
+            return;
+        };
+        let text = |value: &dyn std::fmt::Display| Detail::Text(value.to_string());
+        let mut values = vec![("operation", text(op.operation)), ("reply", text(reply))];
+        let (template, score) = match overlooked_write(scene, op, reply) {
+            Some(write) => {
+                values.push(("write", text(write)));
+                ("{node} gets {reply} for {operation}, although {write} has succeeded.", STEP)
+            }
+            None if *reply == Reply::Done => {
+                ("{node} is told that {operation} has succeeded.", RESULT - 6)
+            }
+            None => ("{node} gets {reply} for {operation}.", RESULT),
+        };
+        let caption = Caption { template, values };
+        let sentence = Sentence::of_caption(&caption, op.client, &scene.trace.node_list);
+        self.push(event, sentence, score, (Kind::Operation, 3));
+    }
+}
+
+fn rank(draft: &mut Draft, script: Script<'_>, occurrences: &[Occurrence<'_>]) {
+    let Kind::Fact(name) = draft.kind else {
+        match draft.kind {
+            Kind::Fault | Kind::Crash | Kind::Wipe | Kind::Command => draft.score = STEP,
+            Kind::FaultEnd | Kind::Restart => draft.score = FAULT_END,
+            _ => return,
+        }
+        draft.repeat_cost = 2;
+        return;
+    };
+    let mut declared = script.stories.iter().flat_map(|story| story.events);
+    if script.chosen.contains(&draft.event) {
+        draft.score = CHOSEN;
+        draft.repeat_cost = 2;
+    } else if let Some(usual) = occurrences.iter().find(|it| it.fact.id == draft.event) {
+        let first = match (usual.is_of_operation, usual.is_last) {
+            (false, true) => REACTION,
+            (false, false) => PART_OF_REACTION,
+            (true, true) => OPERATION,
+            (true, false) => PART_OF_OPERATION,
+        };
+        let repetitions = i32::from(usual.is_repeated) * if usual.is_last { 1 } else { 2 };
+        draft.score = first - repetitions * REPETITION;
+        draft.repeat_cost = 0;
+    } else if declared.any(|event| event.fact == name) {
+        // It can be a further election, or only an echo of the one that is told.
+        draft.score = if draft.score >= PART_OF_REACTION { UNUSUAL_MIN } else { 0 };
+    } else if draft.score < UNUSUAL_MIN && !script.stories.is_empty() {
+        draft.score = 0;
+    } else {
+        draft.score = draft.score.min(UNUSUAL_MAX);
+    }
+}
+
+/// The last write that has succeeded before a read, if the read returns what was there earlier.
+fn overlooked_write<'a>(scene: &Scene<'a>, read: &Op<'_>, reply: &Reply) -> Option<&'a Operation> {
+    let (Operation::Read { key }, Reply::Value(found)) = (read.operation, reply) else {
+        return None;
+    };
+    let written = |op: &Op<'_>| match op.operation {
+        Operation::Write { key: own, value } if own == key => Some(*value),
+        _ => None,
+    };
+    let has_succeeded =
+        |op: &Op<'_>, by| matches!(op.end, Some((at, _, Ending::Ok(_))) if at <= by);
+    let last =
+        scene.ops.iter().rfind(|op| written(op).is_some() && has_succeeded(op, read.from))?;
+    let mut sources = scene.ops.iter().filter(|op| written(op) == *found).peekable();
+    let is_older = found.is_none()
+        || (sources.peek().is_some() && sources.all(|op| has_succeeded(op, last.from)));
+    is_older.then_some(last.operation)
+}

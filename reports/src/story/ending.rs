@@ -1,0 +1,134 @@
+//! How things stand at the end of a run.
+
+use std::collections::BTreeMap;
+
+use sim_engine::{EventKind, Instant, Meaning, NodeId, TraceEvent};
+
+use super::{Scene, words};
+
+/// More nodes are not named.
+const NAMED_MAX: usize = 4;
+
+/// The last caption of a script: what is down, which node leads, and whether clients are served.
+pub(super) fn sentence(scene: &Scene<'_>) -> String {
+    let mut sentences = lasting_harm(scene);
+    sentences.truncate(1);
+    if sentences.is_empty() {
+        let clauses: Vec<String> = leaders(scene).into_iter().chain([servers(scene)]).collect();
+        sentences.push(format!("At the end: {}.", clauses.join("; ")));
+    }
+    sentences.extend(clients(scene));
+    sentences.join(" ")
+}
+
+fn listed(scene: &Scene<'_>, nodes: &[NodeId]) -> String {
+    words::and_list(&words::names(&scene.trace.node_list, nodes))
+}
+
+/// `None` for a system without leaders, or with many.
+fn leaders(scene: &Scene<'_>) -> Option<String> {
+    let trace = scene.trace;
+    // Without epochs, a role is the state of a transaction.
+    let has_roles = !trace.lexicon.epoch_sign.is_empty() || scene.has_hues_of_leaders();
+    let role = scene.states.iter().rfind(|it| has_roles && it.is_leader())?.standing.role;
+    let running = trace.node_list.ids().filter(|node| !scene.is_down(*node, trace.end));
+    let last_states = running.filter_map(|node| scene.states.iter().rfind(|it| it.node == node));
+    let leading: Vec<_> = last_states.filter(|state| state.standing.leads).collect();
+    let nodes: Vec<NodeId> = leading.iter().map(|state| state.node).collect();
+    if nodes.len() > NAMED_MAX || leading.iter().any(|state| state.standing.role != role) {
+        return None;
+    }
+    let names = listed(scene, &nodes);
+    Some(match nodes.len() {
+        0 => format!("no node acts as {role}"),
+        1 => format!("{names} acts as {role}"),
+        _ => format!("{names} each act as {role}"),
+    })
+}
+
+fn servers(scene: &Scene<'_>) -> String {
+    let ids = scene.trace.node_list.ids();
+    let down: Vec<NodeId> = ids.filter(|id| scene.is_down(*id, scene.trace.end)).collect();
+    match down.len() {
+        0 if scene.conditions.iter().any(|it| it.to.is_none()) => "a fault still lasts".to_owned(),
+        0 => "all nodes are up".to_owned(),
+        1 => format!("{} is down", listed(scene, &down)),
+        2..=NAMED_MAX => format!("{} are down", listed(scene, &down)),
+        count => format!("{count} nodes are down"),
+    }
+}
+
+/// An outage that lasts, or else the longest one.
+fn clients(scene: &Scene<'_>) -> Option<String> {
+    let outages = scene.outages().iter().map(|explained| &explained.outage);
+    let outage = outages.max_by_key(|outage| (!outage.has_ended, outage.length()))?;
+    let client = words::name(&scene.trace.node_list, outage.client);
+    if !outage.has_ended {
+        let since = words::moment(outage.time.start);
+        return Some(format!("The outage of {client} since {since} has not ended."));
+    }
+    Some(format!("The longest outage of {client} took {}.", outage.length().spoken()))
+}
+
+/// What is still wrong when the run ends, although no operation may have failed.
+pub(crate) fn lasting_harm(scene: &Scene<'_>) -> Vec<String> {
+    two_leaders(scene).into_iter().chain(stale_lists(scene)).collect()
+}
+
+fn two_leaders(scene: &Scene<'_>) -> Option<String> {
+    let trace = scene.trace;
+    let overlap = trace.two_leaders()?.last().filter(|time| time.end >= trace.end)?;
+    let running = trace.node_list.ids().filter(|node| !scene.is_down(*node, trace.end));
+    let last_states = running.filter_map(|node| scene.states.iter().rfind(|it| it.node == node));
+    let leaders: Vec<_> = last_states.filter(|state| state.standing.leads).collect();
+    let since = format!("This has lasted since {}.", words::moment(overlap.start));
+    let first =
+        scene.states.iter().filter(|state| state.standing.leads && state.from == Instant::ZERO);
+    if first.count() > 1 || scene.first_epochs.is_some() || leaders.len() < 2 {
+        return Some(format!("At the end, a shard has several leaders. {since}"));
+    }
+    // A deposed one can have another word for its role.
+    let role = leaders.iter().max_by_key(|state| state.standing.epoch)?.standing.role;
+    let nodes: Vec<NodeId> = leaders.iter().map(|state| state.node).collect();
+    let names = words::and_list(&words::names(&trace.node_list, &nodes));
+    Some(format!("At the end, {names} each act as {role}. {since}"))
+}
+
+/// The clients whose last list has instances that are down.
+fn stale_lists(scene: &Scene<'_>) -> Vec<String> {
+    let trace = scene.trace;
+    let mut lists: BTreeMap<NodeId, &[NodeId]> = BTreeMap::new();
+    for event in scene.events() {
+        let Some(client) = event.node.filter(|node| scene.is_client(*node)) else { continue };
+        if matches!(event.what, EventKind::Crashed { .. }) {
+            lists.remove(&client);
+        }
+        for meaning in trace.meanings(event) {
+            if let Meaning::Lists { instances } = meaning
+                && trace.has_all_like(event)
+            {
+                lists.insert(client, instances);
+            }
+        }
+    }
+    let name = |node| words::name(&trace.node_list, node);
+    let mut sentences = Vec::new();
+    for (client, instances) in lists {
+        let is_arrival = |event: &&TraceEvent| {
+            event.node == Some(client) && matches!(event.what, EventKind::Delivered { .. })
+        };
+        let heard_at = scene.events_back_from(trace.end).find(is_arrival).map(|event| event.at);
+        let for_good = scene.downs.iter().filter(|down| down.to.is_none());
+        for down in for_good.filter(|down| instances.contains(&down.node)) {
+            let client = name(client);
+            let dead = name(down.node);
+            let since = words::moment(down.from);
+            let stale = format!("At the end, {client} still lists {dead}, down since {since}.");
+            sentences.push(match heard_at.filter(|at| *at < down.from).map(words::moment) {
+                Some(time) => format!("{stale} {client} has received nothing since {time}."),
+                None => stale,
+            });
+        }
+    }
+    sentences
+}

@@ -1,0 +1,136 @@
+//! A reason holds during the time that it is given for. Each part passes this check last.
+//!
+//! A part is cut wherever a fault begins or ends, or a node becomes leader. What the check reads is
+//! the same at both ends of each piece.
+
+use sim_engine::{Caption, Detail, Duration, Instant, Meaning, NodeId, TraceEvent};
+
+use super::faults::Hindrance;
+use super::reason::{Kind, Reason};
+use super::walk::Walk;
+use super::{Part, standstill};
+use crate::sort::Sort;
+use crate::story::{Scene, StateSpan, Window, before};
+
+pub(super) const ALL_DOWN: &str = "{others} and {node} are down";
+const TICK: Duration = Duration::nanos(1);
+
+/// Cuts a part short where its reason does not hold, and gives that time another one.
+pub(super) fn check(walk: &Walk<'_, '_>, part: Part) -> Vec<Part> {
+    if !matches!(part.reason.kind, Kind::Fault | Kind::Blocked) {
+        return vec![part];
+    }
+    let checked = |span: Window| {
+        let is_true = holds(walk, &part.reason, span);
+        let reason = if is_true { part.reason.clone() } else { other_reason(walk, span) };
+        Part { span, reason: outdated_address(walk, &reason, span).unwrap_or(reason) }
+    };
+    pieces(walk, part.span).into_iter().map(checked).collect()
+}
+
+fn pieces(walk: &Walk<'_, '_>, span: Window) -> Vec<Window> {
+    let faults = walk.landmarks.hindrances.iter().flat_map(|fault| [fault.from, fault.to]);
+    let cuts = faults.chain(new_leaders(walk, span).into_iter().map(|(_, at)| at));
+    let mut cuts: Vec<Instant> = cuts.filter(|at| (span.from..span.to).contains(at)).collect();
+    cuts.extend([span.from, span.to]);
+    cuts.order();
+    cuts.dedup();
+    cuts.windows(2).map(|ends| Window { from: ends[0], to: ends[1] }).collect()
+}
+
+/// The nodes that become leader after the begin of an interval, up to and including its end.
+fn new_leaders(walk: &Walk<'_, '_>, span: Window) -> Vec<(NodeId, Instant)> {
+    let changes = &walk.landmarks.changes;
+    let later = &changes[changes.partition_point(|change| change.event.at <= span.from)..];
+    let during = later.iter().take_while(|change| change.event.at <= span.to);
+    during.filter(|it| it.is_new_leader).map(|it| (it.node, it.event.at)).collect()
+}
+
+fn holds(walk: &Walk<'_, '_>, reason: &Reason, span: Window) -> bool {
+    let scene = walk.scene;
+    let is_down = |node: NodeId| scene.is_down(node, span.from);
+    match reason.kind {
+        Kind::Fault if reason.template() == Some(ALL_DOWN) => {
+            reason.nodes(&scene.trace.node_list).into_iter().all(is_down)
+        }
+        Kind::Fault => {
+            let mut named = walk.landmarks.hindrances.iter().filter(|it| it.reason == *reason);
+            // What follows from a fault, such as a late message, can outlast it.
+            named.clone().next().is_none() || named.any(|it| it.overlaps(span.from, span.to))
+        }
+        Kind::Blocked => match &reason.caption {
+            Some((node, _)) if reason.subject() == Some(*node) => !is_down(*node),
+            Some((_, lack)) => !has_new_owner(walk, reason, lack, span.from),
+            None => true,
+        },
+        Kind::Wait | Kind::Work | Kind::Unknown => true,
+    }
+}
+
+/// True if a node that a lack asks for has taken over slots since its last report.
+fn has_new_owner(walk: &Walk<'_, '_>, reason: &Reason, lack: &Caption, at: Instant) -> bool {
+    let scene = walk.scene;
+    let named = reason.nodes(&scene.trace.node_list);
+    let mut owners = scene.owners(at);
+    owners.retain(|node| named.contains(node) && leads(scene, *node, at));
+    let reports = |step: &&TraceEvent| {
+        let mut meanings = scene.trace.meanings(step).iter();
+        meanings.any(|meaning| matches!(meaning, Meaning::Waited(wait) if wait.what == *lack))
+    };
+    !owners.is_empty()
+        && scene.events_back_from(at).find(reports).is_some_and(|report| {
+            let since = new_leaders(walk, Window { from: report.at, to: at });
+            since.iter().any(|(node, _)| owners.contains(node))
+        })
+}
+
+fn leads(scene: &Scene<'_>, node: NodeId, at: Instant) -> bool {
+    !scene.is_down(node, at) && scene.standing(node, at).is_some_and(|standing| standing.leads)
+}
+
+/// Why the attempts have failed, if that holds. Otherwise only what the client has seen.
+fn other_reason(walk: &Walk<'_, '_>, span: Window) -> Reason {
+    // What happens at the end belongs to the next piece.
+    let inner = Window { to: before(span.to, TICK), ..span };
+    let so_far = Window { from: walk.rest().from, ..inner };
+    let ops = &walk.scene.ops;
+    let begun = &ops[..ops.partition_point(|op| op.from < span.to)];
+    let last = begun.iter().rfind(|op| op.client == walk.client);
+    if last.and_then(|op| op.end).is_some_and(|(at, ..)| at <= span.from) {
+        return Reason::idle(walk.scene, walk.client);
+    }
+    let found = [standstill::reason_in(walk, inner, so_far), standstill::of_attempt(walk, so_far)];
+    let mut parts = found.into_iter().flatten().flat_map(|it| it.parts(span));
+    let valid = parts.find(|part| holds(walk, &part.reason, span));
+    valid.map_or_else(|| standstill::unexplained(walk, span), |part| part.reason)
+}
+
+/// That a leader is down is no reason once it has a successor, but that the client still tries it.
+fn outdated_address(walk: &Walk<'_, '_>, reason: &Reason, span: Window) -> Option<Reason> {
+    let old = reason.subject()?;
+    let mut downs = walk.landmarks.hindrances.iter().filter(|it| it.is_down(old));
+    let down = downs.find(|it| it.overlaps(span.from, span.to) && it.reason == *reason)?;
+    let leaders = new_leaders(walk, Window { from: down.from, to: span.from });
+    let (leader, since) = leaders.into_iter().rfind(|(new, _)| {
+        leads(walk.scene, *new, span.from) && succeeds(walk.scene, *new, old, down, span.from)
+    })?;
+    standstill::attempts(walk, Window { from: since, ..span }).find(|(_, to)| *to == old)?;
+    let template = "{node} still tries {peer}, although {leader} has taken over";
+    let values = vec![("peer", Detail::Node(old)), ("leader", Detail::Node(leader))];
+    Some(Reason::captioned(walk.scene, Kind::Wait, walk.client, Caption { template, values }))
+}
+
+/// True if `new` was a replica of `old` before that went down, or has its slots at this time.
+fn succeeds(
+    scene: &Scene<'_>,
+    new: NodeId,
+    old: NodeId,
+    down: &Hindrance<'_>,
+    at: Instant,
+) -> bool {
+    let earlier = before(down.from, TICK);
+    let first_slot = |node, time| scene.slots(node, time).and_then(|slots| slots.first);
+    let was_replica = scene.state(new, earlier).and_then(StateSpan::replicated) == Some(old);
+    let has_slots = first_slot(old, earlier).is_some_and(|it| first_slot(new, at) == Some(it));
+    leads(scene, old, earlier) && (was_replica || has_slots)
+}
