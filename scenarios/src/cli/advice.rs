@@ -37,8 +37,14 @@ pub(super) fn before_run_of(nodes: usize) {
     }
 }
 
-/// The note for a scenario that has expectations which `--randomize` does not check.
-pub(crate) fn on_random_settings(scenario: &Scenario) -> String {
+/// The note for a scenario that has expectations which `--randomize` or a wide search does not
+/// check.
+pub(crate) fn on_random_settings(scenario: &Scenario, randomizes: bool) -> String {
+    let extent = match scenario.file.chaos.as_ref().map(|chaos| chaos.search) {
+        _ if randomizes => "are not checked with `--randomize`",
+        Some(partitura::Search::Wide) => "are checked only in every fourth seed of a wide search",
+        Some(_) | None => return String::new(),
+    };
     let states_an_incident = |system: &&str| {
         prepare(scenario, system, None).is_ok_and(|prepared| prepared.states_an_incident())
     };
@@ -46,5 +52,5 @@ pub(crate) fn on_random_settings(scenario: &Scenario) -> String {
         return String::new();
     }
     let fields = "`expect.replies`, `expect.nodes` and `expect.measurements`";
-    format!("note: {}: {fields} are not checked with `--randomize`\n", scenario.label())
+    format!("note: {}: {fields} {extent}\n", scenario.label())
 }

@@ -129,7 +129,7 @@ pub(crate) struct RunArguments {
     #[arg(long = "set", value_name = "PATH=VALUE")]
     pub(super) sets: Vec<String>,
     /// Also draw the settings, the number of nodes and the delays from the seed
-    #[arg(long, conflicts_with = "search")]
+    #[arg(long)]
     pub(super) randomize: bool,
     #[command(flatten)]
     pub(super) search: SearchArguments,
@@ -229,6 +229,8 @@ pub(crate) struct ShowArguments {
     pub(super) source: bool,
     #[command(flatten)]
     pub(super) language: LanguageArguments,
+    #[command(flatten)]
+    pub(super) search: SearchArguments,
     /// Also print the random faults of this seed
     #[arg(long, value_name = "N", allow_negative_numbers = true, value_parser = seed)]
     #[arg(conflicts_with = "source")]
@@ -267,7 +269,7 @@ pub(crate) struct ShrinkArguments {
     #[arg(long, value_name = "NAME")]
     pub(super) system: Option<String>,
     /// Draw the settings from the seed, as `sweep --randomize` does
-    #[arg(long, conflicts_with = "search")]
+    #[arg(long)]
     pub(super) randomize: bool,
     #[command(flatten)]
     pub(super) search: SearchArguments,

@@ -43,8 +43,7 @@ pub(super) fn holds(original: &Scenario, changed: &Scenario) -> bool {
 
 /// `original` with the number of nodes of `changed`, which can give a client another contact.
 fn with_size_of(original: &Scenario, changed: &Scenario) -> Option<Scenario> {
-    let groups = changed.value()["nodes"].as_array()?;
-    let size = groups.iter().find_map(|group| group.get("count"))?;
+    let size = changed.size()?;
     original.clone().with_sets(&[format!("nodes={size}")]).ok()
 }
 

@@ -103,7 +103,7 @@ fn random_settings_keep_each_set() {
     let sets = ["nodes=3", "config.tickTime=150", "network.delay=30ms", "chaos.within=1s"];
     let scenario = Scenario::load("zab-chaos").unwrap().with_sets(&sets).unwrap();
     let groups = scenario.value()["nodes"].as_array().unwrap();
-    let counted = groups.iter().position(|group| group["count"] == 3).unwrap();
+    let counted = groups.iter().rposition(|group| group["count"] == 3).unwrap();
     let count = format!("/nodes/{counted}/count");
     for seed in 0..60 {
         let drawn = randomized(&scenario, "zab", None, seed).unwrap().scenario;
@@ -167,4 +167,27 @@ fn a_product_has_its_own_template() {
         folder.run(&format!("new {product}"));
         assert_result(&folder, &format!("my-{product}.json"), 0, "held");
     }
+}
+
+#[test]
+fn no_seed_of_an_aimed_search_lacks_the_faults_of_the_file() {
+    let tune = json!({"crash": {"lasts": "20ms"}});
+    let aimed =
+        mild_with(&[("search", json!("aimed")), ("kinds", json!(["crash"])), ("tune", tune)]);
+    for seed in 0..30 {
+        let file = listed(&aimed, seed);
+        let steps = file["steps"].as_array().unwrap();
+        assert!(steps.iter().any(|step| step["at"].is_string() && step["do"]["crash"].is_object()));
+        for lasts in steps.iter().filter_map(|step| step["lasts"].as_str()) {
+            assert!(lasts.parse::<sim_engine::Duration>().unwrap().as_millis() <= 20, "{seed}");
+        }
+    }
+}
+
+#[test]
+fn the_number_of_nodes_is_that_of_the_servers() {
+    let mut file = mild();
+    file["nodes"][0] = json!({"count": 2, "prefix": "c", "role": {"client": {}}});
+    let scenario = Scenario::parse("mild", &file.to_string()).unwrap();
+    assert_eq!(scenario.with_sets(&["nodes=5"]).unwrap().value()["nodes"][1]["count"], 5);
 }

@@ -62,6 +62,7 @@ pub(super) struct Meter {
     pub(super) turmoil: Turmoil,
     /// From the begin of the latest fault until all faults so far have ended.
     faulty: Range<Instant>,
+    last_leader: Option<NodeId>,
 }
 
 impl Meter {
@@ -75,9 +76,10 @@ impl Meter {
     }
 
     /// A node has begun to lead. One that starts as a leader has not been chosen.
-    pub(super) fn note_leader(&mut self, now: Instant, was_running: bool) {
+    pub(super) fn note_leader(&mut self, now: Instant, node: NodeId, was_running: bool) {
         self.note_change(now);
-        let is_new = was_running && self.turmoil.faults > 0;
+        let is_other = self.last_leader.replace(node) != Some(node);
+        let is_new = is_other && was_running && self.turmoil.faults > 0;
         *self.turmoil.new_leaders.get_or_insert(0) += u64::from(is_new);
     }
 

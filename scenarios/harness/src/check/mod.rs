@@ -155,12 +155,11 @@ impl Scenario {
     /// The scenario with changes, each `PATH=VALUE`.
     pub fn with_sets<S: AsRef<str>>(self, sets: &[S]) -> Result<Self, Problem> {
         let owners = self.owners_of_expectations();
+        let size = self.size().unwrap_or(u64::MAX);
         let mut document = self.document;
         let mut overrides = self.overrides;
         let mut has_own_figure = false;
         let is_any_size = self.file.tags.iter().any(|tag| tag == "any-size");
-        let mut groups = document.value["nodes"].as_array().into_iter().flatten();
-        let size = groups.find_map(|group| group["count"].as_u64()).unwrap_or(u64::MAX);
         for words in sets.iter().map(S::as_ref) {
             let field = words.split(['.', '=']).next();
             // The decisive events name nodes and systems, and a figure of charts names those.
@@ -194,6 +193,13 @@ impl Scenario {
             variant.expect.clone_from(&written.expect);
         }
         Ok(changed)
+    }
+
+    /// The number of nodes that `--set nodes=N` changes.
+    #[doc(hidden)]
+    pub fn size(&self) -> Option<u64> {
+        let groups = self.value()["nodes"].as_array()?;
+        groups[set::sized_group(groups)?]["count"].as_u64()
     }
 
     /// The beginnings of the paths of the expectations in force: a variant or a system can have its

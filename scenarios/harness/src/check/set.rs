@@ -80,7 +80,7 @@ fn is_node_count(parts: &[String], value: &Value) -> bool {
 /// A client whose `contact` is beyond the end of a smaller group gets the last node of that group.
 fn keep_contacts(nodes: &mut Value) {
     let Some(groups) = nodes.as_array_mut() else { return };
-    let Some(counted) = groups.iter().find(|group| group.get("count").is_some()) else { return };
+    let Some(counted) = sized_group(groups).map(|index| &groups[index]) else { return };
     let count = counted["count"].as_u64().unwrap_or(u64::MAX);
     let prefix = counted["prefix"].as_str().unwrap_or("n").to_owned();
     let named = groups.iter().flat_map(|group| {
@@ -126,10 +126,17 @@ fn full_paths(document: &Value, path: &str, value: &Value) -> Result<Vec<Vec<Str
     }
 }
 
-/// The first `count` in the node list of the scenario, and in that of each system with its own.
+/// The group that `nodes=N` means: the first with a `count`, and one of clients only if no other
+/// has one.
+pub(super) fn sized_group(groups: &[Value]) -> Option<usize> {
+    let counted = (0..groups.len()).filter(|index| groups[*index].get("count").is_some());
+    counted.min_by_key(|index| groups[*index]["role"].get("client").is_some())
+}
+
+/// That `count` in the node list of the scenario, and in that of each system with its own.
 fn node_counts(document: &Value) -> Result<Vec<Vec<String>>, Complaint> {
     let count = |nodes: &Value, path: &[&str]| {
-        let index = nodes.as_array()?.iter().position(|group| group.get("count").is_some())?;
+        let index = sized_group(nodes.as_array()?)?;
         let path = path.iter().copied().map(str::to_owned);
         Some(path.chain(["nodes".to_owned(), index.to_string(), "count".to_owned()]).collect())
     };

@@ -15,9 +15,16 @@ pub fn command(scenario: &Scenario, changes: &[String]) -> String {
 /// Changes of a scenario as options.
 pub fn changes(system: Option<&str>, sets: &[String], mutant: Option<&str>) -> Vec<String> {
     let system = system.map(|system| format!("--system {}", quoted(system)));
-    let sets = sets.iter().map(|set| match set.strip_prefix("chaos.search=") {
-        Some(level @ ("plain" | "aimed" | "wide")) => format!("--search {level}"),
-        Some(_) | None => format!("--set {}", quoted(set)),
+    // `--search` can be given only once, and the last change counts.
+    let last_search = sets.iter().rposition(|set| set.starts_with("chaos.search="));
+    let counts = |(index, set): &(usize, &String)| {
+        !set.starts_with("chaos.search=") || Some(*index) == last_search
+    };
+    let sets = sets.iter().enumerate().filter(counts).map(|(_, set)| set).map(|set| {
+        match set.strip_prefix("chaos.search=") {
+            Some(level @ ("plain" | "aimed" | "wide")) => format!("--search {level}"),
+            Some(_) | None => format!("--set {}", quoted(set)),
+        }
     });
     let mutant = mutant.map(|mutant| format!("--mutant {}", quoted(mutant)));
     system.into_iter().chain(sets).chain(mutant).collect()

@@ -105,8 +105,8 @@ impl Plan<'_> {
         let suffix = self.limits.suffix();
         let is_whole = self.limits.is_whole();
         advice::before_runs(seed_count(&sweeps));
-        for case in self.cases.iter().filter(|case| case.randomizes) {
-            mishaps.note(&advice::on_random_settings(&case.scenario));
+        for case in self.cases {
+            mishaps.note(&advice::on_random_settings(&case.scenario, case.randomizes));
         }
         let workers = interrupt::workers(self.limits.jobs);
         let bar = progress(&sweeps);

@@ -125,13 +125,11 @@ fn advice(
     arguments: &RunArguments,
     has_texts: bool,
 ) -> String {
-    if arguments.randomize {
-        crate::cli::advice::on_random_settings(scenario)
-    } else if partitura::check::is_path(scenario.argument()) && has_texts {
-        reports.iter().map(|report| captions::left_out(scenario, report)).collect()
-    } else {
-        String::new()
+    let mut notes = crate::cli::advice::on_random_settings(scenario, arguments.randomize);
+    if !arguments.randomize && partitura::check::is_path(scenario.argument()) && has_texts {
+        notes.extend(reports.iter().map(|report| captions::left_out(scenario, report)));
     }
+    notes
 }
 
 pub(super) fn reports(

@@ -54,7 +54,7 @@ pub(crate) struct SweepArguments {
     #[arg(long, value_name = "PATH=A..B|A,B,C")]
     vary: Vec<String>,
     /// Also draw the settings, the number of nodes and the delays from the seed
-    #[arg(long, conflicts_with = "search")]
+    #[arg(long)]
     randomize: bool,
     #[command(flatten)]
     search: SearchArguments,

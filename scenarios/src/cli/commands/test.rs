@@ -38,7 +38,7 @@ pub(crate) struct TestArguments {
     #[arg(long = "set", value_name = "PATH=VALUE")]
     sets: Vec<String>,
     /// Also draw the settings of scenarios with random faults
-    #[arg(long, conflicts_with = "search")]
+    #[arg(long)]
     randomize: bool,
     #[command(flatten)]
     search: SearchArguments,

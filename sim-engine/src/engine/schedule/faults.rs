@@ -231,7 +231,7 @@ impl<N: Node> Simulation<N> {
         self.declare(event, |simulation| simulation.meanings_of(id));
         let led = before.is_some_and(|before| before.leads);
         if standing.leads && !led {
-            self.meter.note_leader(self.now, before.is_some());
+            self.meter.note_leader(self.now, id, before.is_some());
         }
         if led || standing.leads {
             self.leaders_changed();

@@ -168,7 +168,8 @@ impl<N: Node> Simulation<N> {
             self.report_fault_in_recovery();
         }
         if let Some(length) = step.lasts {
-            if changed > 0 {
+            // A crash in a step is only armed, and may never happen.
+            if changed > 0 && step.action.kind() != "crash-in-step" {
                 self.meter.note_fault(self.now, length);
             }
             self.schedule_end(event, length);

@@ -3,13 +3,15 @@
 use serde_json::json;
 use sim_engine::Duration;
 
-use super::Draw;
 use super::steps::{lasting, step};
+use super::{Draw, Scope};
 use crate::file::SpanFile;
 
 /// The factors of the shortest and the longest interval between faults, in percent of those of the
 /// scenario, which fit the timeouts of its protocol.
 const EVERY: &[(u64, u64)] = &[(50, 25), (100, 50), (300, 300)];
+/// An aimed search is never milder than the file.
+const FASTER: &[(u64, u64)] = &[(50, 25), (100, 50)];
 /// The same for the durations of faults: too short to be detected, short, of any length, and long.
 const LASTS: &[(u64, u64)] = &[(2, 5), (100, 33), (40, 300), (500, 150)];
 /// How far all clocks drift, in parts per million.
@@ -24,17 +26,16 @@ impl Draw<'_> {
         if kinds.is_empty() && self.is_restricted() {
             kinds.extend(self.pick(&self.survives.clone()));
         }
-        if kinds.is_empty() || self.keeps("kinds") {
-            kinds = self.chaos.kinds.iter().map(String::as_str).collect();
-        } else {
+        if !kinds.is_empty() && !self.keeps("kinds") {
             self.change("chaos.kinds", json!(kinds));
         }
-        self.scale("chaos.every", self.times.every, EVERY);
+        let paces = if self.scope == Scope::Aimed { FASTER } else { EVERY };
+        self.scale("chaos.every", self.times.every, paces);
         if !self.keeps("lasts") {
             self.scale("chaos.lasts", self.times.lasts, LASTS);
         }
         if self.has_reserved_crashes {
-            self.leave_reserved_node(&kinds);
+            self.leave_reserved_node();
         } else if !self.keeps("down_max") && self.is(50) {
             let most = self.rng.between(1, 3);
             self.change("chaos.down_max", json!(most));

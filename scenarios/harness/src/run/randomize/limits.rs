@@ -1,12 +1,13 @@
 //! What a seed must leave as it is: each `--set`, and in an aimed search the kinds of faults, their
 //! length and `down_max`.
 
-use serde_json::{Value, json};
-use sim_engine::ChaosKind;
+use serde_json::json;
+use sim_engine::{ChaosKind, Duration};
 
 use super::{Draw, Scope};
 use crate::check::Scenario;
 use crate::document::{Part, Path};
+use crate::file::{ChaosTimes, SpanFile};
 use crate::run::protocol::Entry;
 
 /// A kind of fault, and those that do no other kind of harm.
@@ -88,23 +89,32 @@ impl Draw<'_> {
         self.chaos.down_max > 0 && !std::mem::replace(&mut self.has_reserved_crashes, true)
     }
 
-    /// Leaves the random faults of these kinds one node less than `down_max`.
-    pub(super) fn leave_reserved_node(&mut self, kinds: &[&str]) {
+    /// The end of the time in which the drawn steps have that node. If it is the only one, the
+    /// random faults get the second half: a trigger may never occur, and a seed must not be idle.
+    pub(super) fn reserved_until(&self) -> Duration {
+        if !self.has_reserved_crashes || self.chaos.down_max > 1 {
+            return self.times.until;
+        }
+        Duration::millis(self.times.from.as_millis().midpoint(self.times.until.as_millis()))
+    }
+
+    /// Keeps the random faults from taking down that node, too.
+    pub(super) fn leave_reserved_node(&mut self) {
         if self.chaos.down_max > 1 {
             return self.force("chaos.down_max", json!(self.chaos.down_max - 1));
         }
-        let stays =
-            |name: &str| ChaosKind::ALL.iter().any(|it| it.name() == name && !it.takes_down());
-        let left: Vec<&str> = kinds.iter().copied().filter(|name| stays(name)).collect();
-        if left.is_empty() {
-            // A file must name a kind, so the first fault is put off beyond the end.
-            let never = self.times.until;
-            return self.force("chaos.every", json!({ "min": never, "max": never }));
-        }
-        self.force("chaos.kinds", json!(left));
-        if let Value::Object(mut tune) = self.scenario.value()["chaos"]["tune"].clone() {
-            tune.retain(|name, _| stays(name));
-            self.force("chaos.tune", Value::Object(tune));
-        }
+        let ChaosTimes { until, every, lasts, .. } = self.times;
+        let half = |time: Duration| Duration::nanos(time.as_nanos().div_ceil(2));
+        self.force("chaos.from", json!(self.reserved_until()));
+        self.force("chaos.until", json!(until));
+        self.force("chaos.lasts", json!(lasts));
+        self.change("chaos.every", json!({ "min": half(every.min), "max": half(every.max) }));
+    }
+
+    /// How long a drawn fault may last. No kind outlasts what `chaos.tune` gives to any.
+    pub(super) fn fault_lengths(&self) -> SpanFile {
+        let tuned = self.chaos.tune.values().filter_map(|knobs| knobs.lasts);
+        let all = tuned.filter(|_| self.keeps("lasts")).chain([self.times.lasts]);
+        all.min_by_key(|span| span.max).unwrap_or(self.times.lasts)
     }
 }

@@ -231,7 +231,8 @@ impl<'s> Draw<'s> {
             self.delay("network.delay", DELAYS);
             self.delay("disk.sync", SYNCS);
         }
-        if self.scope != Scope::Aimed {
+        // The checks of a user's program need each kind of request, and its final ones.
+        if has_settings || (self.scope == Scope::Wide && !self.is_of_program()) {
             self.workload();
             self.commands(&servers);
         }

@@ -87,7 +87,7 @@ impl Draw<'_> {
         }
         let whole = self.times.from.as_nanos()..self.times.until.as_nanos();
         let triggers = self.rng.between(3, TRIGGERS_MAX);
-        let share = (whole.end - whole.start) / triggers;
+        let share = self.reserved_until().as_nanos().saturating_sub(whole.start) / triggers;
         for begin in (0..triggers).map(|n| whole.start + n * share) {
             let Some(&reaction) = self.pick(&reactions) else { return };
             let is_alone = is_limited && reaction.takes_down();
@@ -165,7 +165,8 @@ impl Draw<'_> {
         let nanos = if self.is(33) {
             self.rng.between(0, self.scenario.file.network.delay.longest().as_nanos())
         } else {
-            self.rng.between(self.times.lasts.min.as_nanos(), self.times.lasts.max.as_nanos())
+            let span = self.fault_lengths();
+            self.rng.between(span.min.as_nanos(), span.max.as_nanos())
         };
         micros(nanos).max(Duration::micros(1))
     }

@@ -6,8 +6,8 @@ use crate::document::Problem;
 use crate::file::Search;
 use crate::run::prepared::Prepared;
 
-/// In a wide search, one seed of so many is only aimed. The others accept known limits, and a
-/// harder search must not pass where an easier one fails.
+/// In a wide search, one seed of so many is only aimed. The others accept known limits, so only
+/// these hold the system to all that the file expects.
 const AIMED_PERIOD: u64 = 4;
 
 /// What the seeds of a search draw their scenarios from.

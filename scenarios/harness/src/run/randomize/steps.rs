@@ -104,8 +104,8 @@ impl Draw<'_> {
         }
     }
 
-    /// A program of a user does not say which of its servers leads.
-    fn lacks_leaders(&self) -> bool {
+    /// True for a program of a user, which does not say which of its servers leads.
+    pub(super) fn is_of_program(&self) -> bool {
         self.entry.name == crate::file::EXTERNAL
     }
 
@@ -150,7 +150,8 @@ impl Draw<'_> {
     ) -> Vec<Value> {
         let released = begin + self.rng.between(1, length * 2 / 5);
         let cut = released + self.rng.between(0, 5);
-        let longest = if self.keeps("lasts") { self.times.lasts.max.as_millis() } else { length };
+        let longest =
+            if self.keeps("lasts") { self.fault_lengths().max.as_millis() } else { length };
         let longest = longest.max(2);
         let lasts = self.rng.between(length / 10, length / 2).min(longest);
         let mut steps = Vec::new();
@@ -160,7 +161,7 @@ impl Draw<'_> {
             steps.push(step(released, &json!({ "release": { "kind": kind } })));
         }
         let target = match self.pick(servers) {
-            Some(server) if self.is(25) || self.lacks_leaders() => server,
+            Some(server) if self.is(25) || self.is_of_program() => server,
             _ => self.office(),
         };
         steps.push(json!({ "at": millis(cut), "may_miss": true, "bind": { "target": target } }));
@@ -181,7 +182,7 @@ impl Draw<'_> {
         {
             steps.push(step(cut + self.rng.between(1, lasts / 2), &command));
         }
-        if parts.crashes {
+        if parts.crashes && begin + length <= self.reserved_until().as_millis() {
             let healed = cut + lasts;
             let end = (begin + length - 1).min(healed + longest);
             steps.extend(self.crash_in_step().iter().map(|it| lasting(healed, end - healed, it)));
