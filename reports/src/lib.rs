@@ -20,11 +20,14 @@ pub mod proof;
 mod report;
 #[cfg(test)]
 mod sample;
+mod script;
 mod sort;
 mod story;
 mod svg;
 pub mod sweep;
 mod timeline;
+#[doc(hidden)]
+pub mod times;
 pub mod why;
 
 #[doc(hidden)]

@@ -7,7 +7,7 @@ use sim_engine::{
 
 use crate::lang::{self, Language};
 use crate::preset::{Detail, Preset};
-use crate::story::script::Script;
+use crate::script::Script;
 
 /// A finished run of one system.
 #[derive(Clone, Debug)]
@@ -118,14 +118,19 @@ impl Report {
             return format!("{} with {changes}", self.scenario);
         };
         match main_clause(&violation.why) {
-            Some(clause) => format!("Violation: {}", crate::story::words::spoken(clause)),
+            Some(clause) => format!("Violation: {}", crate::times::spoken(clause)),
             None => format!("{name} is violated"),
         }
     }
 
+    /// `None` also for a report about one invariant, such as that of a failure file.
+    pub(crate) fn script(&self) -> Option<Script<'_>> {
+        Script::of(&self.trace).filter(|_| self.subject.is_none())
+    }
+
     /// True for a script without a lesson. Its title names an incident, whatever the result is.
     pub(crate) fn is_own_incident(&self) -> bool {
-        Script::declared(self).is_some_and(|script| !script.has_figure)
+        self.script().is_some_and(|script| !script.has_figure)
     }
 
     /// The first invariant with an unexpected violation, or else with any.

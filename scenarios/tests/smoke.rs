@@ -11,7 +11,7 @@ use std::path::Path;
 use folder::Folder;
 use scenarios::{Scenario, catalog};
 
-/// A run that violates `leader-completeness`.
+/// A run that violates `current-term-commit`.
 const FAILING: &str = "raft-figure8-indirect-commit --mutant commit-old-term";
 
 /// A command, its exit code, and a part of what it prints. Some read what others have written.
@@ -30,7 +30,7 @@ const COMMANDS: &[(&str, i32, &str)] = &[
     ("merge shards/summary-1-of-2.json --allow-missing", 3, "seeds 1..2 are missing"),
     ("explore election.json --faults 1", 0, "runs"),
     ("shrink FAILING --seed 0 --out failure.json", 0, "failure.json"),
-    ("replay failure.json", 1, "leader-completeness"),
+    ("replay failure.json", 1, "`current-term-commit` is violated again"),
     ("why failure.json --runs 1", 0, "why.svg"),
     ("mutants election.json --seeds 1", 1, "caught"),
     ("audit sentinel.conf --seeds 1 --no-files", 1, "Sentinel"),

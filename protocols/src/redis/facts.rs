@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use sim_engine::{Meaning, NodeId, Topics};
+use sim_engine::{Caption, Meaning, NodeId, Topics};
 
 pub(super) use super::cluster::ClusterFact;
 use super::events::SentinelEvent;
@@ -121,7 +121,7 @@ pub enum Fact {
         name = "full-resync",
         topics = SYNC,
         weight = 80,
-        caption = "{node} decides to send {to} a snapshot of all data: {why}."
+        caption = Some(full_resync(*to, reason, why))
     )]
     FullResync {
         /// The replica.
@@ -209,12 +209,14 @@ pub enum Fact {
     },
     /// A replica received nothing from its master for `repl_timeout`.
     #[fact(name = "link-timeout", weight = 40, topics = Topics::OTHER)]
+    #[fact(caption = "{node} has heard nothing from {master} for `repl-timeout` and disconnects.")]
     MasterTimeout {
         /// The master.
         master: NodeId,
     },
     /// A master received no acknowledgement from a replica for `repl_timeout`.
     #[fact(name = "link-timeout", weight = 40, topics = Topics::OTHER)]
+    #[fact(caption = "{node} has had no ACK from {replica} for `repl-timeout` and disconnects it.")]
     ReplicaTimeout {
         /// The replica.
         replica: NodeId,
@@ -387,4 +389,14 @@ fn replies(text: &str) -> Vec<Meaning> {
     parts
         .map(|(command, reply)| Meaning::Replies { command: command.into(), reply: reply.into() })
         .collect()
+}
+
+fn full_resync(to: NodeId, reason: &str, why: &'static str) -> Caption {
+    let template = if reason == "not-in-backlog" {
+        "{node} decides to send {to} a snapshot of all data: {why}. `repl-backlog-size` sets its \
+         size."
+    } else {
+        "{node} decides to send {to} a snapshot of all data: {why}."
+    };
+    kit::caption!(template, to, why)
 }

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::Duration;
+use sim_engine::{Duration, Outcome};
 
 use super::failovers::{failovers, false_ones, is_labeled, row, x};
 use super::plot::{Chart, Row};
 use super::scale::percentile;
 use super::{Series, finding, shortened};
 use crate::lang::{columns, pad, translate};
-use crate::measure::{Amount, Failover};
+use crate::measure::{Amount, Failover, Measured};
 
 /// What the numbers mean.
 pub const KEY: &str = "An outage is the longest of its seed; counts are sums over the seeds";
@@ -37,7 +37,26 @@ impl Column {
 }
 
 fn spoken(nanos: u64) -> String {
-    Duration::nanos(nanos).spoken()
+    crate::comparison::length(Duration::nanos(nanos))
+}
+
+/// Adds the lost writes that an invariant of the protocol has counted.
+pub fn with_counted_losses(mut run: Measured, outcome: &Outcome) -> Measured {
+    run.revoked = outcome.measurements.counts.get("acknowledged_writes_lost").copied();
+    run
+}
+
+/// Explains a column of lost writes that has no numbers.
+pub fn note_on_losses(all: &[Series]) -> Option<&'static str> {
+    let note = "Lost writes are not checked: this system needs a workload with `insert` and \
+                `read-back`";
+    all.iter().any(|series| lost(series).is_none()).then_some(note)
+}
+
+/// Orders numbers and durations. Other values stay as they were typed.
+fn magnitude(series: &Series) -> Option<u64> {
+    let (_, value) = sides(series.varied.first()?);
+    value.parse().ok().or_else(|| value.parse().ok().map(Duration::as_nanos))
 }
 
 fn outage(series: &Series, percent: usize) -> Option<Amount> {
@@ -105,7 +124,8 @@ pub fn chart(all: &[Series], subtitle: &str) -> Option<String> {
         sides(change).0.clone_into(&mut chart.axis);
         curves.entry((&series.system, others)).or_default().push(series);
     }
-    for ((system, others), curve) in curves {
+    for ((system, others), mut curve) in curves {
+        curve.sort_by_key(|series| magnitude(series));
         let labeled = (0..curve.len()).filter(|index| is_labeled(*index, &curve));
         let tick = |index: usize| (x(index, &curve), sides(&curve[index].varied[0]).1.to_owned());
         chart.ticks = labeled.map(tick).collect();

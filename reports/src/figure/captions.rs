@@ -28,7 +28,7 @@ pub(super) fn subtitle(frame: &Frame<'_>, layout: &Layout) -> Vec<String> {
     let end = frame.scene.trace.end;
     let rest = end.since(frame.chosen.to).as_nanos();
     let is_part = rest > 50_000_000 || frame.chosen.from > Instant::ZERO;
-    if is_part && !frame.scene.lesson.omits("remarks") {
+    if is_part && frame.scene.script.is_none() && !frame.scene.lesson.omits("remarks") {
         let from = words::moment(frame.chosen.from);
         let to = words::moment(frame.chosen.to);
         let from = if to.ends_with(" ms") { from.trim_end_matches(" ms") } else { &from };

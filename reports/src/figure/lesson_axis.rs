@@ -15,8 +15,6 @@ const MARGIN: Px = 750;
 const MESSAGE_WIDE: Px = 200;
 /// The most compressed gaps if it is narrower.
 const BREAKS_MANY: usize = 8;
-/// The same for a script, whose steps are all far apart.
-const BREAKS_OF_SCRIPT: usize = 12;
 
 /// Narrows the margins of `chosen`, and returns its axis.
 pub(super) fn fit(run: &Run<'_>, chosen: &mut Chosen, (left, right): (Px, Px)) -> Axis {
@@ -57,7 +55,12 @@ fn best(run: &Run<'_>, chosen: &Chosen, edges: (Px, Px)) -> Axis {
     };
     let mut times = moments::of_events(scene, story, chosen);
     times.extend([chosen.from, chosen.to]);
-    let breaks = if scene.script.is_some() { BREAKS_OF_SCRIPT } else { BREAKS_MANY };
-    let tight = Axis::new(times, edges, &rooms, breaks);
+    if scene.script.is_some()
+        && !chosen.messages.is_empty()
+        && let Some(axis) = Axis::of_exchanges(times.clone(), edges, &rooms, delay)
+    {
+        return axis;
+    }
+    let tight = Axis::new(times, edges, &rooms, BREAKS_MANY);
     if tight.width(delay) > 2 * usual.width(delay).max(20) { tight } else { usual }
 }

@@ -282,7 +282,7 @@ fn long_run_is_truncated_and_the_subtitle_says_so() {
     assert!(figure.svg.len() < 300_000, "{}", figure.svg.len());
     let layout = lay_out(&report, Preset::Figure);
     let shown = layout.subtitle.join(" ");
-    assert!(shown.contains("Shown: ") && shown.contains(" of 20100 ms."), "{shown}");
+    assert!(shown.contains("Shown: ") && shown.contains(" of 20.1 s."), "{shown}");
     let _: Instant = report.trace.end;
 }
 

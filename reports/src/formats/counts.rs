@@ -47,10 +47,10 @@ impl Writer {
         let counts = outcome.measurements.counts.iter().filter(|(_, number)| **number > 0);
         for (name, number) in counts {
             let text = match name.strip_suffix("_ms") {
-                Some(name) => format!("{name} {}", Duration::millis(*number).spoken()),
+                Some(name) => format!("{name} {number} ms"),
                 None => format!("{name} {number}"),
             };
-            self.entry("measured", &text.replace('_', " "));
+            self.entry("measured", &words::spoken(&text.replace('_', " ")));
         }
         self.times(report);
     }

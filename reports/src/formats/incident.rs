@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, Trace, TraceEvent};
 
-use super::remarks::{self, Settings};
+use super::remarks::Settings;
 use crate::lang::translate;
 use crate::preset::Detail;
 use crate::report::{Report, violations};
@@ -94,8 +94,13 @@ fn add_remarks(report: &Report, lines: &mut Vec<Line>) {
             line.sentence = format!("{} {remark}", words::full_stop(&line.sentence));
         }
     }
-    let effects = scene.events().filter_map(|event| Some((event, remarks::effect(&scene, event)?)));
+    let effects = scene
+        .events()
+        .filter_map(|event| Some((event, crate::story::script::effect(&scene, event)?)));
     for (event, sentence) in effects.take(most(report, FAULTS_MAX)) {
+        if lines.iter().any(|line| line.at == event.at && line.sentence.contains(&sentence)) {
+            continue;
+        }
         let previous = lines.iter().rposition(|line| (line.at, line.event) <= (event.at, event.id));
         let place = previous.map_or(0, |place| place + 1);
         lines.insert(place, Line::new(event.at, event.id, sentence));

@@ -12,7 +12,7 @@ mod outcome_json;
 mod perfetto;
 mod reasons;
 mod remarks;
-pub(crate) mod results;
+mod results;
 mod sequence;
 mod shiviz;
 mod terminal;

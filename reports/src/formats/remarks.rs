@@ -1,28 +1,10 @@
-//! What the story of an incident adds to its captions: the effects of steps, and the settings
-//! behind decisions.
+//! What the story of an incident adds to its captions: the settings behind decisions.
 
 use std::collections::BTreeSet;
 
-use sim_engine::{EventId, EventKind, Meaning, NodeId, TraceEvent, WaitKind};
+use sim_engine::{EventId, EventKind, Meaning, WaitKind};
 
-use crate::story::{Scene, words};
-
-/// The effect of an event that is no fault of its own, but is described as one: a step that drops
-/// messages, or what a command or a failed sync leaves behind.
-pub(super) fn effect(scene: &Scene<'_>, event: &TraceEvent) -> Option<String> {
-    if matches!(event.what, EventKind::FaultBegan(_) | EventKind::FaultEnded { .. }) {
-        return None;
-    }
-    let caption = scene.trace.meanings(event).iter().find_map(|meaning| match meaning {
-        Meaning::Fault { begins, .. } => Some(begins),
-        _ => None,
-    })?;
-    // A step has no node, and its clause names those that it is about.
-    let speaker = event.node.unwrap_or(NodeId::new(0));
-    let clause = words::fill(caption, speaker, &scene.trace.node_list);
-    let begins_with_name = words::subject_of(caption, speaker).is_some();
-    Some(words::full_stop(&if begins_with_name { clause } else { words::capital(&clause) }))
-}
+use crate::story::Scene;
 
 /// The settings that a report has named so far.
 pub(super) struct Settings(BTreeSet<String>);

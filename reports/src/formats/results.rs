@@ -2,7 +2,8 @@
 
 use sim_engine::{InvariantResult, Status, ViolationRecord};
 
-use super::terminal::{Style, WIDTH, Writer};
+use super::terminal::{Style, Writer};
+use crate::lang::lists::{names_or_number, unchecked};
 use crate::lang::{columns, fragment, invariant_title, invariant_titles, pad, padded};
 use crate::preset::Detail;
 use crate::report::{Report, violation_sentence};
@@ -41,22 +42,6 @@ fn with_status(report: &Report, status: Status) -> impl Iterator<Item = &Invaria
     report.outcome.invariants.iter().filter(move |result| result.status() == status)
 }
 
-/// The names if they fit into a line beside `taken` columns, or else their number.
-pub(crate) fn names_or_number(names: &[&str], taken: usize) -> String {
-    let list = invariant_titles(names);
-    if names.len() == 1 || taken + columns(&list) <= WIDTH {
-        return list;
-    }
-    crate::lang::translate(&format!("{} invariants", names.len())).into_owned()
-}
-
-/// The same with the reason why they were not checked.
-pub(crate) fn unchecked(names: &[&str], reason: &str, taken: usize) -> String {
-    let reason = crate::lang::translate(reason);
-    let colon = if crate::lang::current().is_some() { "：" } else { ": " };
-    fragment(format!("{}{colon}{reason}", names_or_number(names, taken + columns(&reason) + 2)))
-}
-
 impl Writer {
     fn marked(&self, Mark(sign, word, style): Mark) -> String {
         format!("  {}  ", self.paint(style, &format!("{sign} {}", padded(word, 13))))
@@ -80,9 +65,14 @@ impl Writer {
         } else {
             self.held(report);
             self.violations(report);
+            self.hint(report);
             self.not_checked(report);
         }
         self.other_expectations(report);
+    }
+
+    /// A violation in a script is often what its author wants to show.
+    fn hint(&mut self, report: &Report) {
         if let Some((name, _)) = report.unexpected_violation().filter(|_| report.is_own_incident())
         {
             let hint = format!("`--rows` shows its causes; `expect.violates` can accept `{name}`");

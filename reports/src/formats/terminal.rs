@@ -4,15 +4,13 @@ use sim_engine::Meaning;
 
 use super::lesson::{self, LessonText};
 use super::{clients, incident, obstacles};
+use crate::lang::lists::WIDTH;
 use crate::lang::{columns, fragment, padded, translate, wrap_columns};
 use crate::preset::Detail;
 use crate::program::as_called;
 use crate::proof::{Account, Tone};
 use crate::report::Report;
 use crate::story::{Scene, Story, words};
-
-/// The maximum line length.
-pub(super) const WIDTH: usize = 96;
 
 /// The style of a text, if the terminal supports it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

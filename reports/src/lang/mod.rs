@@ -5,6 +5,7 @@
 //! the language is not an argument: it is that of the thread, see [`Translator::enter`].
 
 mod columns;
+pub(crate) mod lists;
 mod table;
 mod translator;
 

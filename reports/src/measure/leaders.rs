@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use sim_engine::{
-    Duration, EventId, EventKind, FaultView, Instant, NodeId, NodePart, RoleClass, Standing, Trace,
-    TraceEvent,
+    Duration, EventId, EventKind, FaultView, Instant, Meaning, NodeId, NodePart, RoleClass,
+    Standing, Trace, TraceEvent,
 };
 
 use super::total;
@@ -45,8 +45,10 @@ struct Scan {
     shards: usize,
     /// The leaders that have no successor.
     current: BTreeSet<NodeId>,
-    /// The open fault of such a leader.
-    failure: Option<Failure>,
+    /// The open faults of such leaders, the oldest first.
+    failures: Vec<Failure>,
+    /// True after a command, until a fault begins. A new leader may then have been asked for.
+    is_commanded: bool,
     overlap: Option<Instant>,
 }
 
@@ -75,10 +77,14 @@ impl Leadership {
                     scan.on_fault(event, false, |leader| is_cut_off(leader, view, trace));
                 }
                 (EventKind::FaultEnded { began, .. }, _) => {
-                    let leads = |node| scan.leads.get(&node) == Some(&true);
-                    if scan.failure.is_some_and(|it| it.event == *began && leads(it.node)) {
-                        scan.end_failure();
-                    }
+                    let leads = scan.leads.clone();
+                    scan.end_failures(|it| {
+                        it.event == *began && leads.get(&it.node) == Some(&true)
+                    });
+                }
+                (EventKind::Step { .. }, _) => {
+                    let mut meanings = trace.meanings(event).iter();
+                    scan.is_commanded |= meanings.any(|it| matches!(it, Meaning::Commands { .. }));
                 }
                 _ => continue,
             }
@@ -88,7 +94,7 @@ impl Leadership {
                 scan.found.overlaps.extend(scan.overlap.take().map(|since| since..event.at));
             }
         }
-        scan.end_failure();
+        scan.end_failures(|_| true);
         scan.found.overlaps.extend(scan.overlap.map(|since| since..trace.end));
         // The events do not show which shard a leader has.
         if let Some(measured) = trace.two_leaders() {
@@ -116,16 +122,19 @@ impl Scan {
             self.shards += 1;
             self.current.insert(node);
         } else if led.is_some() {
-            let failure = self.failure.take();
-            self.found.failovers.push(match failure {
-                Some(it) if !it.is_pause => Failover::After(at - it.at),
-                paused => Failover::False(paused.map(|it| at - it.at)),
+            let failure = (!self.failures.is_empty()).then(|| self.failures.remove(0));
+            self.found.failovers.extend(match failure {
+                Some(it) if !it.is_pause => Some(Failover::After(at - it.at)),
+                None if self.is_commanded => None,
+                paused => Some(Failover::False(paused.map(|it| at - it.at))),
             });
+            // One command can reach the replicas of several shards.
+            self.is_commanded &= self.shards > 1;
             self.current.retain(|old| self.shards > 1 && failure.is_none_or(|it| it.node != *old));
             self.current.insert(node);
-        } else if self.failure.is_some_and(|it| it.node == node) {
+        } else {
             // The leader has restarted in its old role.
-            self.end_failure();
+            self.end_failures(|it| it.node == node);
         }
     }
 
@@ -133,17 +142,18 @@ impl Scan {
         if self.found.old.is_empty() {
             self.found.old.extend(&self.current);
         }
-        if let Some(node) = self.current.iter().copied().find(|leader| hits(*leader))
-            && self.failure.is_none_or(|it| it.is_pause)
-        {
-            self.failure = Some(Failure { node, event: event.id, at: event.at, is_pause });
+        self.is_commanded = false;
+        for node in self.current.iter().copied().filter(|leader| hits(*leader)) {
+            self.failures.retain(|it| it.node != node || !it.is_pause);
+            if self.failures.iter().all(|it| it.node != node) {
+                self.failures.push(Failure { node, event: event.id, at: event.at, is_pause });
+            }
         }
     }
 
-    fn end_failure(&mut self) {
-        if self.failure.take().is_some_and(|it| !it.is_pause) {
-            self.found.failovers.push(Failover::Missing);
-        }
+    fn end_failures(&mut self, has_ended: impl Fn(&Failure) -> bool) {
+        let ended = self.failures.extract_if(.., |it| has_ended(it));
+        self.found.failovers.extend(ended.filter(|it| !it.is_pause).map(|_| Failover::Missing));
     }
 }
 

@@ -150,7 +150,7 @@ impl Measured {
             holders: Holders::of(trace),
             listings: Listings::of(trace, workload, &outages),
             longest_outage: (!workload.is_empty()).then_some(longest_outage),
-            revoked: outcome.measurements.counts.get("acknowledged_writes_lost").copied(),
+            revoked: None,
             window,
             fault,
         })

@@ -36,7 +36,6 @@ use sim_engine::{EventId, EventKind, Instant, InvariantKind, Meaning, NodeId, Tr
 use crate::lang::fragment;
 use crate::preset::{Detail, Preset};
 use crate::report::{Report, shows_at, violations};
-use crate::story::script::Script;
 use crate::story::words;
 use claim::{Claim, Form};
 use experiments::Twin;
@@ -79,7 +78,7 @@ impl Account {
     pub(crate) fn of_failure(report: &Report, detail: Detail) -> Option<Self> {
         let is_failure = report.unexpected_violation().is_some() || report.subject.is_some();
         let is_unscripted = || report.mutant.is_some() || has_many_faults(&report.trace);
-        let invariant = invariant(report).filter(|_| Script::declared(report).is_none())?;
+        let invariant = invariant(report).filter(|_| report.script().is_none())?;
         if !is_failure && (has_lesson(report) || !is_unscripted()) {
             return None;
         }

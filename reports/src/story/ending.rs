@@ -1,11 +1,13 @@
 //! How things stand at the end of a run.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{EventKind, Instant, Meaning, NodeId, TraceEvent};
+use sim_engine::{Duration, EventKind, Instant, Meaning, NodeId, Outage, TraceEvent};
 
 use super::{Scene, words};
 
+/// A shorter outage is a single refusal.
+const OUTAGE_MIN: Duration = Duration::millis(50);
 /// More nodes are not named.
 const NAMED_MAX: usize = 4;
 
@@ -28,8 +30,11 @@ fn listed(scene: &Scene<'_>, nodes: &[NodeId]) -> String {
 /// `None` for a system without leaders, or with many.
 fn leaders(scene: &Scene<'_>) -> Option<String> {
     let trace = scene.trace;
-    // Without epochs, a role is the state of a transaction.
-    let has_roles = !trace.lexicon.epoch_sign.is_empty() || scene.has_hues_of_leaders();
+    // Among servers of several kinds and without epochs, a role is the state of a transaction.
+    let servers = trace.node_list.iter().filter(|(_, spec)| !spec.is_client);
+    let kinds: BTreeSet<&str> = servers.map(|(_, spec)| spec.kind.as_str()).collect();
+    let has_roles =
+        !trace.lexicon.epoch_sign.is_empty() || scene.has_hues_of_leaders() || kinds.len() == 1;
     let role = scene.states.iter().rfind(|it| has_roles && it.is_leader())?.standing.role;
     let running = trace.node_list.ids().filter(|node| !scene.is_down(*node, trace.end));
     let last_states = running.filter_map(|node| scene.states.iter().rfind(|it| it.node == node));
@@ -50,8 +55,10 @@ fn servers(scene: &Scene<'_>) -> String {
     let ids = scene.trace.node_list.ids();
     let down: Vec<NodeId> = ids.filter(|id| scene.is_down(*id, scene.trace.end)).collect();
     match down.len() {
-        0 if scene.conditions.iter().any(|it| it.to.is_none()) => "a fault still lasts".to_owned(),
-        0 => "all nodes are up".to_owned(),
+        0 => match scene.conditions.iter().find(|fault| fault.to.is_none()) {
+            Some(fault) => format!("the fault from {} still lasts", words::moment(fault.from)),
+            None => "all nodes are up".to_owned(),
+        },
         1 => format!("{} is down", listed(scene, &down)),
         2..=NAMED_MAX => format!("{} are down", listed(scene, &down)),
         count => format!("{count} nodes are down"),
@@ -61,6 +68,15 @@ fn servers(scene: &Scene<'_>) -> String {
 /// An outage that lasts, or else the longest one.
 fn clients(scene: &Scene<'_>) -> Option<String> {
     let outages = scene.outages().iter().map(|explained| &explained.outage);
+    // A single attempt says nothing about the end, and has its own caption.
+    let attempts = |outage: &Outage| {
+        scene
+            .ops
+            .iter()
+            .filter(|op| op.client == outage.client && op.from >= outage.time.start)
+            .count()
+    };
+    let outages = outages.filter(|outage| attempts(outage) > 1 && outage.length() >= OUTAGE_MIN);
     let outage = outages.max_by_key(|outage| (!outage.has_ended, outage.length()))?;
     let client = words::name(&scene.trace.node_list, outage.client);
     if !outage.has_ended {

@@ -32,7 +32,6 @@ mod sides;
 mod sign;
 mod subjects;
 pub(crate) mod terms;
-mod times;
 pub(crate) mod usual;
 pub(crate) mod versions;
 mod violations;

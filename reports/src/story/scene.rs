@@ -16,12 +16,12 @@ use super::joint::Joint;
 use super::lesson::Lesson;
 use super::lookup::{ByNode, EventMap};
 use super::outages::{self, Explained};
-use super::script::Script;
 use super::terms::Term;
 use super::versions::Content;
 use crate::preset::{Detail, Preset};
 use crate::proof::Account;
 use crate::report::{Report, violations};
+use crate::script::Script;
 
 /// A message with its end.
 #[derive(Clone, Debug)]
@@ -232,7 +232,7 @@ impl<'a> Scene<'a> {
         // A poster compares the timelines of two runs, whatever they violate.
         if report.preset != Preset::Poster {
             scene.account = Account::of_failure(report, Detail::Lesson);
-            scene.script = Script::declared(report).filter(|_| !scene.lesson.is_declared());
+            scene.script = report.script().filter(|_| !scene.lesson.is_declared());
         }
         if let Some(account) = &scene.account {
             let own = violations(trace).find(|(_, name)| *name == account.invariant);

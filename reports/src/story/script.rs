@@ -2,41 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{EventId, EventKind, Instant, Meaning, TraceEvent, UsualStory};
+use sim_engine::{Action, EventKind, Instant, Meaning, NodeId, TraceEvent};
 
-use super::episode;
 use super::scene::Scene;
-use crate::report::Report;
+use super::{episode, words};
 
 /// A file with more steps describes a load, of which a figure can only show a part.
 const STEPS_MAX: usize = 12;
-
-/// What a trace declares about the run of a script.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Script<'a> {
-    pub(super) stories: &'static [UsualStory],
-    /// True for a lesson, which may have been changed.
-    pub(crate) has_figure: bool,
-    /// The decisive events of that lesson that have occurred.
-    pub(crate) chosen: &'a [EventId],
-}
-
-impl<'a> Script<'a> {
-    /// True if the protocol or a lesson says which messages matter.
-    pub(crate) const fn chooses_messages(self) -> bool {
-        !self.stories.is_empty() || !self.chosen.is_empty()
-    }
-
-    /// `None` also for a report about one invariant, such as that of a failure file.
-    pub(crate) fn declared(report: &'a Report) -> Option<Self> {
-        let first = report.trace.events.first().filter(|_| report.subject.is_none())?;
-        report.trace.meanings(first).iter().find_map(|meaning| {
-            let Meaning::Script { stories, chosen } = meaning else { return None };
-            let has_figure = chosen.is_some();
-            Some(Self { stories, has_figure, chosen: chosen.as_deref().unwrap_or_default() })
-        })
-    }
-}
 
 /// The steps that the figure must show, in the order of time. There are none if a lesson or a
 /// failure decides what is drawn, or if the steps or the faults are too many.
@@ -50,10 +22,22 @@ pub(crate) fn steps<'a>(scene: &Scene<'a>) -> Vec<&'a TraceEvent> {
         matches!(event.what, EventKind::Step { step, .. } if seen.insert(step))
     });
     if scene.script.is_some() {
-        return all.take(2 * STEPS_MAX).collect();
+        // A mark without a caption only waits for something.
+        let is_silent = |step: &TraceEvent| matches!(step.what, EventKind::Step { say: None, .. });
+        let actions = all.filter(|step| !(did(step, Action::<()>::Mark.kind()) && is_silent(step)));
+        return actions.take(2 * STEPS_MAX).collect();
     }
     let all: Vec<&TraceEvent> = all.take(STEPS_MAX + 1).collect();
     if all.len() > STEPS_MAX { Vec::new() } else { all }
+}
+
+/// When the incident of a script begins: with its first step or chosen event, or else with the run.
+pub(super) fn begin(scene: &Scene<'_>) -> Instant {
+    let chosen = scene.script.iter().flat_map(|script| script.chosen);
+    let chosen = chosen.filter_map(|id| scene.causes.get(id).copied());
+    let first_step = steps(scene).first().map_or(Instant::ZERO, |step| step.at);
+    let first = chosen.chain(scene.violation).map(|event| event.at).fold(first_step, Instant::min);
+    scene.first_fault().map_or(first, |fault| fault.min(first))
 }
 
 /// The indices of the operations that those steps begin.
@@ -99,4 +83,21 @@ pub(super) fn span(scene: &Scene<'_>) -> Option<(Instant, Instant)> {
 
 pub(super) fn did(step: &TraceEvent, action: &str) -> bool {
     matches!(&step.what, EventKind::Step { did, .. } if did == action)
+}
+
+/// The effect of an event that is no fault of its own, but is described as one: a step that drops
+/// messages, or what a command or a failed sync leaves behind.
+pub(crate) fn effect(scene: &Scene<'_>, event: &TraceEvent) -> Option<String> {
+    if matches!(event.what, EventKind::FaultBegan(_) | EventKind::FaultEnded { .. }) {
+        return None;
+    }
+    let caption = scene.trace.meanings(event).iter().find_map(|meaning| match meaning {
+        Meaning::Fault { begins, .. } => Some(begins),
+        _ => None,
+    })?;
+    // A step has no node, and its clause names those that it is about.
+    let speaker = event.node.unwrap_or(NodeId::new(0));
+    let clause = words::fill(caption, speaker, &scene.trace.node_list);
+    let begins_with_name = words::subject_of(caption, speaker).is_some();
+    Some(words::full_stop(&if begins_with_name { clause } else { words::capital(&clause) }))
 }

@@ -15,11 +15,12 @@ pub(crate) struct Occurrence<'a> {
     pub(super) is_of_operation: bool,
     /// True if the story has got no further.
     pub(super) is_last: bool,
-    /// True if the story has got as far after an earlier step.
+    /// True if the story has got as far after an earlier step, both before the first fault or both
+    /// after it.
     pub(super) is_repeated: bool,
     declared: &'static StoryEvent,
     /// The time of the step that it follows.
-    since: Instant,
+    pub(super) since: Instant,
 }
 
 pub(crate) fn occurrences<'a>(scene: &Scene<'a>) -> Vec<Occurrence<'a>> {
@@ -28,7 +29,18 @@ pub(crate) fn occurrences<'a>(scene: &Scene<'a>) -> Vec<Occurrence<'a>> {
         for period in periods(scene, story) {
             let found = first_in(scene, story, &period);
             let Some(&(last, reached)) = found.last() else { continue };
-            let is_repeated = all.iter().any(|earlier| earlier.declared == reached);
+            let is_repeated = all.iter().any(|earlier| {
+                let has_fault = |at| scene.first_fault().is_some_and(|fault| fault <= at);
+                earlier.declared == reached && has_fault(earlier.fact.at) == has_fault(last.at)
+            });
+            if is_repeated && story.events.last() != Some(reached) {
+                // It is the same attempt, or one that fails in the same way.
+                continue;
+            }
+            // An earlier step can have begun what this one completes.
+            for earlier in all.iter_mut().filter(|it| story.events.contains(it.declared)) {
+                earlier.is_last &= story.events.last() == Some(earlier.declared);
+            }
             all.extend(found.into_iter().map(|(fact, declared)| Occurrence {
                 fact,
                 is_of_operation: story.is_of_operation,
@@ -53,7 +65,7 @@ fn periods(scene: &Scene<'_>, story: &UsualStory) -> Vec<Range<Instant>> {
     }
     let changes = steps.iter().filter(|step| !script::did(step, "client"));
     let mut times: Vec<Instant> = changes.map(|step| step.at).collect();
-    times.push(steps.first().map_or(Instant::ZERO, |step| step.at));
+    times.push(script::begin(scene));
     times.extend(scene.conditions.iter().filter_map(|fault| fault.to));
     times.extend(scene.downs.iter().filter_map(|down| down.to));
     times.push(Instant::NEVER);
@@ -93,15 +105,11 @@ impl Occurrence<'_> {
     /// The indices of its decisive messages.
     pub(crate) fn messages(&self, scene: &Scene<'_>) -> Vec<usize> {
         let Some(node) = self.fact.node else { return Vec::new() };
-        let named = |name: &'static str| {
-            let all = scene.messages.iter().enumerate();
-            all.filter(move |(_, message)| is_named(message, name) && message.copy_of.is_none())
-        };
         let mut found = Vec::new();
         let mut since = self.since;
         for name in self.declared.after {
             let is_earlier = |it: &Message<'_>| since <= it.sent_at && it.id < self.fact.id;
-            let earlier: Vec<_> = named(name).filter(|(_, it)| is_earlier(it)).collect();
+            let earlier: Vec<_> = named(scene, name).filter(|(_, it)| is_earlier(it)).collect();
             let received = last_received(&earlier, node, self.fact.at);
             let sent = earlier.iter().filter(|(_, it)| it.from == node);
             let has_replies = self.declared.after.last() != Some(name);
@@ -115,7 +123,7 @@ impl Occurrence<'_> {
         }
         for name in self.declared.sends {
             let mut later =
-                named(name).filter(|(_, it)| it.from == node && it.sent_at >= self.fact.at);
+                named(scene, name).filter(|(_, it)| it.from == node && it.sent_at >= self.fact.at);
             let Some((first, message)) = later.next() else { continue };
             if message.sent_at == self.fact.at || follows(scene, message, self.fact) {
                 found.push(first);
@@ -128,11 +136,16 @@ impl Occurrence<'_> {
     }
 }
 
-/// A name that looks like a kind matches no label: `PreVote` is not `PreVote granted`.
-fn is_named(message: &Message<'_>, name: &str) -> bool {
-    let is_kind = name.starts_with(char::is_uppercase) && !name.contains(' ');
-    let fits = if is_kind { message.kind == name } else { message.label.starts_with(name) };
-    fits && !message.routine
+/// The messages of a kind with their indices, or else those whose label begins with this name.
+fn named<'s, 'a>(
+    scene: &'s Scene<'a>,
+    name: &'static str,
+) -> impl Iterator<Item = (usize, &'s Message<'a>)> {
+    let is_kind = scene.messages.iter().any(|message| message.kind == name);
+    scene.messages.iter().enumerate().filter(move |(_, message)| {
+        let fits = if is_kind { message.kind == name } else { message.label.starts_with(name) };
+        fits && !message.routine && message.copy_of.is_none()
+    })
 }
 
 /// The last message of each sender that a node has received by this time.

@@ -40,12 +40,7 @@ impl Window {
 
     /// From shortly before the first step to the end, at which the story says how things stand.
     fn of_incident(scene: &Scene<'_>) -> Self {
-        let chosen = scene.script.iter().flat_map(|script| script.chosen);
-        let chosen = chosen.filter_map(|id| scene.causes.get(id).copied());
-        let steps = script::steps(scene);
-        let begins = steps.iter().copied().chain(chosen).map(|event| event.at);
-        let first = begins.min().unwrap_or(Instant::ZERO);
-        let first = scene.violation.map_or(first, |violation| first.min(violation.at));
+        let first = script::begin(scene);
         let to = scene.events().map(|event| event.at).fold(scene.trace.end, Instant::max);
         Self { from: before(first, Duration::nanos(to.since(first).as_nanos() / 30)), to }
     }

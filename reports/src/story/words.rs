@@ -1,6 +1,6 @@
 //! Formatting of names, numbers and times.
 
-pub(crate) use super::times::{moment, spoken};
+pub(crate) use crate::times::{moment, spoken};
 use serde::{Serialize, Serializer};
 use sim_engine::{Caption, Detail, Duration, Instant, NodeId, NodeList};
 
@@ -134,7 +134,7 @@ fn short_length(length: Duration, all: &[Duration]) -> String {
         1_000..100_000 => format!("{} µs", (nanos + 500) / 1_000),
         // Up to here, rounding keeps the milliseconds.
         0 | 100_000..10_000_000_000 => length.spoken(),
-        _ => super::times::among(length, all),
+        _ => crate::times::among(length, all),
     }
 }
 
@@ -152,6 +152,8 @@ pub(super) fn with_short_times(caption: &Caption) -> Caption {
     for (_, detail) in &mut short.values {
         if let Detail::Time(length) = detail {
             *detail = Detail::Text(short_length(*length, &all));
+        } else if let Detail::Text(text) = detail {
+            *text = spoken(text);
         }
     }
     short

@@ -6,7 +6,7 @@ use super::gaps::Gap;
 use super::summary::{InvariantTally, Judgment, Operations, SweepSummary, Violated};
 use super::terminal::{effort, line, paint};
 use super::text::count;
-use crate::formats::results::{names_or_number, unchecked};
+use crate::lang::lists::{names_or_number, unchecked};
 use crate::lang::{fragment, invariant_titles, padded, translate};
 use crate::program::{as_called, quoted};
 use crate::story::words::{first_clauses, spoken};
@@ -86,15 +86,19 @@ fn names<'s>(sweep: &'s SweepSummary, fits: &dyn Fn(&InvariantTally) -> bool) ->
     sweep.invariants.iter().filter(|it| fits(it)).map(|it| it.name.as_str()).collect()
 }
 
-/// A line for the known limits, and one for what the scenario allows by name.
-fn allowed_violations(out: &mut String, sweep: &SweepSummary) {
+/// The known limits, and what the scenario allows by name, each with its heading.
+fn allowed(sweep: &SweepSummary) -> [(&'static str, Vec<&Violated>); 2] {
     let is_limit = |violated: &&Violated| {
         let own = sweep.exemptions().filter(|it| it.invariant == violated.invariant);
         own.map(|it| it.violated).sum::<u64>() >= violated.seeds
     };
     let allowed = sweep.violated.iter().filter(|it| it.expected);
     let (limits, others): (Vec<_>, Vec<_>) = allowed.partition(is_limit);
-    for (heading, all) in [("known limit", limits), ("violated", others)] {
+    [("known limit", limits), ("violated", others)]
+}
+
+fn allowed_violations(out: &mut String, sweep: &SweepSummary) {
+    for ((heading, all), is_named) in allowed(sweep).into_iter().zip([false, true]) {
         let text = match all[..] {
             [] => continue,
             [one] => share(sweep, one),
@@ -104,6 +108,9 @@ fn allowed_violations(out: &mut String, sweep: &SweepSummary) {
             }
         };
         entry(out, ('!', UNSURE), heading, &text);
+        if is_named {
+            below(out, &translate("the scenario allows it"));
+        }
     }
 }
 
@@ -168,6 +175,28 @@ fn failures(out: &mut String, sweep: &SweepSummary) {
 }
 
 impl SweepSummary {
+    /// The violations that do not fail it, translated, for a line among many sweeps.
+    #[doc(hidden)]
+    pub fn allowed_in_brief(&self) -> Vec<String> {
+        const TAKEN: usize = 66;
+        let present = allowed(self).into_iter().filter(|(_, all)| !all.is_empty());
+        let clause = |(heading, all): (&str, Vec<&Violated>)| {
+            let names: Vec<&str> = all.iter().map(|it| it.invariant.as_str()).collect();
+            format!("{}: {}", translate(heading), names_or_number(&names, TAKEN))
+        };
+        present.map(clause).collect()
+    }
+
+    /// The whole sweep in one translated line, without what fails it.
+    #[doc(hidden)]
+    pub fn in_one_line(&self) -> String {
+        let held = names(self, &|it| it.held > 0 && it.violated == 0).len();
+        let idle = names(self, &|it| it.held + it.violated == 0).len();
+        let counts = translate(&format!("{held} held, {idle} not checked")).into_owned();
+        let digest = translate(&format!("digest {}", self.digest)).into_owned();
+        [vec![self.label(), counts], self.allowed_in_brief(), vec![digest]].concat().join(" · ")
+    }
+
     /// The sentences of `unmet` as people read them.
     #[doc(hidden)]
     pub fn plain_unmet(&self) -> Vec<String> {

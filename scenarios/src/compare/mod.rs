@@ -26,6 +26,7 @@ pub fn measure(scenario: &Scenario, prepared: &Prepared, seed: u64) -> Option<(R
         scenario.file.read_back(),
         prepared.refusals,
     )?;
+    let measured = reports::charts::values::with_counted_losses(measured, &run.outcome);
     Some((run, measured))
 }
 

@@ -33,8 +33,10 @@ fn a_known_limit_is_accepted_only_on_request() {
         assert_result(folder.file("s.json", &run.to_string()), "s.json", 1, source);
         run["expect"]["exemptions"] = json!(true);
         let sweep = format!("sweep s.json --seeds {seed}..{}", seed + 1);
-        assert_result(folder.file("s.json", &run.to_string()), &sweep, 0, source);
-        assert_result(&folder, &sweep, 0, "excused in 1 of 1 seed (100 %)");
+        assert_result(folder.file("s.json", &run.to_string()), &sweep, 0, "! known limit");
+        let full = format!("{sweep} --detail full");
+        assert_result(&folder, &full, 0, source);
+        assert_result(&folder, &full, 0, "excused in 1 of 1 seed (100 %)");
         assert_result(&folder, &format!("{sweep} --format json"), 0, r#""excused_seeds": 1"#);
     }
 }
@@ -92,7 +94,7 @@ fn limits_of_wipes_addresses_and_old_votes_are_named() {
 fn replicas_of_redis_7_0_keep_the_keys_of_a_lost_slot() {
     let folder = Folder::new("exemptions-lost-keys");
     let words = "rcl-reshard-online-crash@lost-slot --mutant lost-keys-not-propagated";
-    assert_result(&folder, words, 1, "`keys-at-owner` was violated");
+    assert_result(&folder, words, 1, "✕ violated keys-at-owner");
 }
 
 #[test]
@@ -103,7 +105,7 @@ fn the_violation_of_a_mutant_is_no_known_limit() {
         ("rcl-manual-failover --mutant epoch-of-old-master", "one-owner-per-epoch"),
     ] {
         let words = format!("{words} --set expect.exemptions=true");
-        assert_result(&folder, &words, 1, &format!("`{invariant}` was violated"));
+        assert_result(&folder, &words, 1, &format!("✕ violated {invariant}"));
     }
 }
 
@@ -149,7 +151,7 @@ fn an_overruled_promotion_is_no_excuse_once_a_replica_may_be_promoted() {
     folder.file("s.json", &run.to_string());
     assert_result(&folder, "s.json --format json", 0, "failed-master-replaced");
     let words = "s.json --mutant never-retry";
-    assert_result(&folder, words, 1, "`failed-master-replaced` was violated");
+    assert_result(&folder, words, 1, "✕ violated failed-master-replaced");
 }
 
 #[test]

@@ -113,7 +113,7 @@ fn a_search_is_green_only_if_it_has_judged_what_the_scenario_requires() {
     let folder = folder();
     let search = |expect: &str| format!("explore election.json --set expect={expect}");
     let unjudged = search(r#"{"holds":["election-liveness"]}"#);
-    assert_result(&folder, &unjudged, 3, "1 fault, but none has judged `election-liveness`");
+    assert_result(&folder, &unjudged, 3, "1 fault, but none has checked `election-liveness`");
     let absent = search(r#"{"violates":["log-matching"]}"#);
     assert_result(&folder, &absent, 1, "but none has the expected violation of `log-matching`");
     assert_result(&folder, "explore election.json --shard 9999/10000", 3, "this part has no run");

@@ -182,8 +182,12 @@ fn svg_of(name: &str, detail: Detail) -> String {
 
 #[test]
 fn a_long_run_has_a_lens_waits_and_streams() {
-    let svg = render(&without_lesson("sen-partition-split-brain"), &Options::default()).svg;
-    for words in [", enlarged ", " s with two masters", "acknowledged by redis1, and lost"] {
+    let report = without_lesson("sen-partition-split-brain");
+    let svg = render(&report, &Options::default()).svg;
+    let full = render(&Report { detail: Detail::Full, ..report }, &Options::default()).svg;
+    assert!(full.contains(", enlarged ") && !svg.contains(", enlarged "));
+    assert!(svg_of("zab-chaos", Detail::Lesson).contains(", enlarged "));
+    for words in [" s with two masters", "acknowledged by redis1, and lost"] {
         assert!(svg.contains(words), "{words}");
     }
     assert!(!svg.contains("tick timer"));
@@ -192,13 +196,13 @@ fn a_long_run_has_a_lens_waits_and_streams() {
 
 #[test]
 fn majorities_show_their_voters() {
-    for (name, labels) in [
-        ("rcl-failover-three-rooms", [">PFAIL<", ">1 of 3<", "not to scale"]),
-        ("raft-joint-consensus", [">2 of 3 old<", ">2 of 3 new<", ">old and new<"]),
-        ("zab-crash-leader", [">vote for n2 ", ">NEWLEADER", ", enlarged "]),
-        ("zab-vote-order-epoch-zxid-sid", [">vote for n1 ", ">vote for n2 ", ">n3<"]),
+    for (name, detail, labels) in [
+        ("rcl-failover-three-rooms", Detail::Full, [">PFAIL<", ">1 of 3<", "not to scale"]),
+        ("raft-joint-consensus", Detail::Lesson, [">2 of 3 old<", ">2 of 3 new<", ">old and new<"]),
+        ("zab-vote-order-epoch-zxid-sid", Detail::Full, [">vote for n1 ", ">vote for n2 ", ">n3<"]),
+        ("zab-crash-leader", Detail::Lesson, [">vote for n2 ", ">NEWLEADER", ">ACK 2.0<"]),
     ] {
-        let svg = render(&without_lesson(name), &Options::default()).svg;
+        let svg = render(&Report { detail, ..without_lesson(name) }, &Options::default()).svg;
         assert_eq!(labels.map(|label| svg.contains(label)), [true; 3], "{name}: {labels:?}");
     }
 }

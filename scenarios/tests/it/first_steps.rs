@@ -25,13 +25,13 @@ fn new_writes_a_scenario_that_runs_for_each_protocol() {
 #[test]
 fn new_replaces_no_file_and_knows_other_names() {
     let folder = Folder::new("new-names");
-    let (code, _, err) = folder.file("my-zab.json", "mine").texts("new ZooKeeper");
-    assert!(code == 2 && err.contains("`my-zab.json` exists already"), "{err}");
-    assert_eq!(std::fs::read_to_string(folder.0.join("my-zab.json")).unwrap(), "mine");
+    let (code, _, err) = folder.file("my-zookeeper.json", "mine").texts("new ZooKeeper");
+    assert!(code == 2 && err.contains("`my-zookeeper.json` exists already"), "{err}");
+    assert_eq!(std::fs::read_to_string(folder.0.join("my-zookeeper.json")).unwrap(), "mine");
     assert!(folder.texts("new 2pc --out -").1.contains("\"two-phase-commit\""));
     let (code, _, err) = folder.texts("new rafft");
     assert!(code == 2 && err.contains("`raft`"), "{err}");
-    assert_eq!(folder.names("."), ["my-zab.json"]);
+    assert_eq!(folder.names("."), ["my-zookeeper.json"]);
 }
 
 #[test]

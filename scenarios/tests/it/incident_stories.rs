@@ -17,11 +17,11 @@ fn report(name: &str, options: &str) -> String {
 fn a_report_names_steps_settings_and_what_stays_wrong() {
     let mut wrong = Vec::new();
     for (name, part) in [
-        ("cluster-drop-stalls-link", "19000 ms The step `drop` stops Fail from"),
+        ("cluster-drop-stalls-link", "19 s The step `drop` stops Fail from"),
         ("cluster-drop-stalls-link", " s the step `drop` stops Fail from"),
         ("redis-connection-hangs", "r has no link to its master m"),
         ("redis-connection-hangs", "its timeout repl-timeout 60s"),
-        ("eureka-stale-list", "At the end, app still lists i1, down since 345000 ms."),
+        ("eureka-stale-list", "At the end, app still lists i1, down since 345 s."),
         ("eureka-stale-list", "app has received nothing since"),
         ("vrrp-killed", "lb1 keeps the address"),
         ("vrrp-killed", "At the end, lb1 and lb2 each act as master."),

@@ -55,7 +55,7 @@ fn a_true_statement_of_the_incident_is_met() {
         "nodes": {"a": "down", "b": {"state": ["master", "replica"]}, "app": "up"},
         "measurements": {"unavailable": {"min": "100ms", "max": "3s"}, "unknown_outcomes": 1}
     });
-    assert_expects(&expect, 0, "unavailable 1000 ms");
+    assert_expects(&expect, 0, "unavailable 1 s");
 }
 
 #[test]
@@ -123,7 +123,7 @@ fn a_sweep_checks_the_incident_in_every_seed() {
     let folder = Folder::new("incident-sweep");
     let bounded = |max| scenario(&json!({"measurements": {"unavailable": {"max": max}}}));
     let words = "sweep s.json --seeds 3..6";
-    assert_result(folder.file("s.json", &bounded("3s")), words, 0, "as expected");
+    assert_result(folder.file("s.json", &bounded("3s")), words, 0, "✓ passed");
     let (code, out, err) = folder.file("s.json", &bounded("99ms")).texts(words);
     assert_eq!(code, 1, "{out}{err}");
     assert!(out.contains("`expect.measurements` was violated in 3 of 3 seeds"), "{out}");
@@ -143,7 +143,7 @@ fn a_measurement_that_was_not_taken_meets_no_bound() {
     assert_result(&folder, &run("1ms", r#"{"unavailable":"0s"}"#), 1, "was not measured");
     // The run goes quiet after the crash, and stays without a leader.
     let words = run("500ms", r#"{"leaderless":"9500ms"}"#) + " --set duration=10s";
-    assert_result(&folder, &words, 0, "no leader 9500 ms");
+    assert_result(&folder, &words, 0, "no leader 9.5 s");
 }
 
 #[test]

@@ -89,7 +89,8 @@ fn json_of_an_audit_does_not_depend_on_the_language() {
 #[test]
 fn sweep_is_chinese_and_its_columns_are_aligned() {
     let folder = Folder::new("lang-sweep");
-    let out = chinese(&folder, &format!("{SWEEP} --out out"));
+    chinese(&folder, &format!("{SWEEP} --no-files"));
+    let out = chinese(&folder, &format!("{SWEEP} --out out --detail full"));
     let rows = out.lines().filter_map(|line| line.split_once("  成立 "));
     let starts: Vec<usize> = rows.map(|(before, _)| columns(before)).collect();
     assert!(starts.len() > 10 && starts.iter().all(|start| *start == starts[0]), "{out}");

@@ -44,7 +44,7 @@ fn a_result_has_the_values_of_its_run_and_is_withdrawn_with_the_premise() {
     let folder = Folder::new("lesson-results");
     let usual = printed(&folder, "split-brain");
     assert!(usual.contains("x=2 is acknowledged by 2 of 5 servers and discarded"), "{usual}");
-    assert!(usual.contains("digest") && usual.contains("not exercised"), "{usual}");
+    assert!(usual.contains("digest") && usual.contains("not checked"), "{usual}");
     let larger = printed(&folder, "split-brain --set nodes=7");
     assert!(larger.contains("by 3 of 7 servers and discarded"), "{larger}");
     for seed in 0..5 {

@@ -100,4 +100,5 @@ mod vary;
 mod verdicts;
 mod verify;
 mod what_if;
+mod whole_incidents;
 mod workflow;

@@ -12,7 +12,8 @@ use crate::folder::Folder;
 #[test]
 fn a_caught_mutant_has_its_seed_and_a_failure_file() {
     let folder = Folder::new("mutants");
-    let output = folder.run("mutants raft-vote-survives-crash --seeds 7..8 --out found");
+    let output =
+        folder.run("mutants raft-vote-survives-crash --seeds 7..8 --out found --detail full");
     let text = String::from_utf8(output.stdout).unwrap();
     let line = text.lines().find(|line| line.starts_with("✓ raft/vote-not-durable")).unwrap();
     assert!(line.contains("in raft-vote-survives-crash, seed 7 "), "{line}");
@@ -33,7 +34,7 @@ fn a_violation_that_needs_no_mutant_catches_none() {
     scenario["expect"] = json!({});
     scenario.as_object_mut().unwrap().retain(|key, _| key != "variants" && key != "figure");
     folder.file("wrong.json", &scenario.to_string());
-    let output = folder.run("mutants wrong.json --seeds 1");
+    let output = folder.run("mutants wrong.json --seeds 1 --detail full");
     let text = String::from_utf8(output.stdout).unwrap();
     assert!(text.contains("✕ quorum/no-write-back") && !text.contains("linearizability"), "{text}");
 }
@@ -43,8 +44,8 @@ fn line_of(mutant: &str, name: &str, change: impl Fn(&mut Value)) -> String {
     let folder = Folder::new("mutants");
     let mut scenario: Value = folder.texts(&format!("show {name} --source")).1.parse().unwrap();
     change(&mut scenario);
-    let (_, out, notes) =
-        folder.file("s.json", &scenario.to_string()).texts("mutants s.json --seeds 1");
+    folder.file("s.json", &scenario.to_string());
+    let (_, out, notes) = folder.texts("mutants s.json --seeds 1 --detail full");
     let line = out.lines().find(|line| line.contains(&format!("/{mutant} ")));
     line.unwrap_or_else(|| panic!("{out}{notes}")).to_owned()
 }

@@ -340,7 +340,7 @@ fn a_report_has_only_what_belongs_to_its_workload() {
         code == 0 && out.contains("out/external/n0.log") && out.contains("results.log"),
         "{out}"
     );
-    assert!(!out.contains("not exercised") && !out.contains("recover:"), "{out}");
+    assert!(!out.contains("not checked") && !out.contains("recover:"), "{out}");
     let (code, out, _) = folder.texts("node --bin nodes/database.py -w kafka --no-files");
     // The program refuses conflicting operations; the final polls are no outage.
     let mut outages = out.lines().filter(|line| line.contains("not served"));

@@ -176,7 +176,7 @@ fn a_long_command_stays_on_one_line() {
     let words = "split-brain --seed 9 --set config.check_quorum=true --set config.pre_vote=true \
                  --set nodes=7";
     let (_, out, _) = Folder::new("other-people").texts(&format!("{words} --no-files"));
-    assert!(out.ends_with(&format!("partitura {words}\n")), "{out}");
+    assert!(out.ends_with(&format!("partitura {words}\n✓ passed\n")), "{out}");
 }
 
 #[test]

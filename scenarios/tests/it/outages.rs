@@ -363,9 +363,9 @@ fn ballots_and_clients_of_groups_name_their_settings() {
 fn lost_writes_are_put_down_to_the_sentinel_whose_command_arrived() {
     let folder = Folder::new("outages");
     folder.file("cut.json", include_str!("../testdata/outages/sentinel-master-cut-off.json"));
-    let (_, rows, _) = folder.texts("cut.json --no-files");
+    let (_, rows, _) = folder.texts("cut.json --no-files --rows");
     assert!(rows.contains("redis1 receives REPLICAOF from sentinel2"), "{rows}");
     let expected = r#"--set expect.violates=["acknowledged-writes-survive"]"#;
     let (_, story, _) = folder.texts(&format!("cut.json --no-files {expected}"));
-    assert!(story.contains("sentinel2 has known for 10000 ms"), "{story}");
+    assert!(story.contains("sentinel2 has known for 10 s"), "{story}");
 }

@@ -51,7 +51,8 @@ fn shrunk(folder: &Folder, words: &str) -> Value {
 
 #[test]
 fn a_violation_is_found_near_a_changed_run() {
-    assert_result(&with(&stale_read()), "replay f.json", 1, "violated again at 1874.21 ms:");
+    let full = "replay f.json --detail full";
+    assert_result(&with(&stale_read()), full, 1, "violated again at 1874.21 ms:");
     let folder = with(&slower(stale_read()));
     assert_result(&folder, "replay f.json", 1, "the run may have changed");
     let found = |jobs| folder.texts(&format!("{TEST} --jobs {jobs} --no-files --format json"));
@@ -120,7 +121,7 @@ fn a_run_that_judges_nothing_is_undecided_until_it_is_accepted() {
 
     let mut accepted: Value = folder.read("f.json").parse().unwrap();
     accepted["run"]["duration"] = json!("400ms");
-    assert_result(&with(&accepted), "replay f.json", 3, "was not exercised");
+    assert_result(&with(&accepted), "replay f.json", 3, "was not checked: nothing to check");
 }
 
 #[test]

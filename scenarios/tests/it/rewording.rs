@@ -6,7 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use reports::{Report, violation_sentence};
-use sim_engine::{Caption, EventKind, FactView, FaultView, Meaning, NodeList, NodeView, Row};
+use sim_engine::{
+    Caption, EventKind, FactView, FaultView, Meaning, NodeList, NodeView, Row, UsualStory,
+};
 
 /// Appended to each caption.
 const FILLER: &str = "This sentence says nothing, but it makes the caption a good deal longer.";
@@ -125,6 +127,18 @@ impl Words<'_> {
         view.rows.iter_mut().for_each(|row| self.row(row));
     }
 
+    fn story(&mut self, mut story: UsualStory) -> UsualStory {
+        let mut events = story.events.to_vec();
+        for event in &mut events {
+            self.rename(&mut event.fact);
+            for names in [&mut event.after, &mut event.sends] {
+                *names = names.iter().map(|name| self.constant(name)).collect::<Vec<_>>().leak();
+            }
+        }
+        story.events = events.leak();
+        story
+    }
+
     fn row(&mut self, row: &mut Row) {
         self.rename(&mut row.name);
         self.rewrite(&mut row.value);
@@ -143,6 +157,10 @@ impl Words<'_> {
             }
             Meaning::Decisive { caption: Some(caption) } => {
                 *caption = format!("{} {FILLER}", self.backwards(caption));
+            }
+            Meaning::Script { stories, .. } => {
+                *stories =
+                    stories.iter().map(|story| self.story(*story)).collect::<Vec<_>>().leak();
             }
             Meaning::Carries { entry } => self.rewrite(entry),
             Meaning::Slots { row, .. } => self.row(row),

@@ -42,7 +42,8 @@ fn clients_without_operations_fail_in_a_sample_of_any_size() {
         [("chaos.json", "linearizability"), ("redis-replication-chaos", "requests-answered")]
     {
         let words = format!("sweep {scenario} --seeds 2 --set workload=[]");
-        assert_result(&folder, &words, 1, &format!("`{invariant}` was exercised in no seed"));
+        let reason = format!("`{invariant}` had nothing to check in any seed");
+        assert_result(&folder, &words, 1, &reason);
     }
 }
 
@@ -57,7 +58,7 @@ fn a_fact_that_other_seeds_reach_is_a_note() {
     // Few seeds have an election so early.
     let words = r#"sweep chaos.json --set expect={"reaches":["became-leader"]} --set chaos=null"#;
     let words = format!("{words} --set workload=[] --set duration=180ms --seeds 0..1");
-    assert_result(&with_chaos(), &words, 0, "note: no node emitted `became-leader`");
+    assert_result(&with_chaos(), &words, 0, "note no node emitted `became-leader`");
 }
 
 #[test]
@@ -72,7 +73,7 @@ fn shards_of_a_small_sample_have_the_verdict_of_the_whole() {
         assert_eq!(folder.texts(merge).0, code);
         assert_eq!(folder.texts("merge all/summary.json").0, code);
         let page = folder.read("all/report.html");
-        assert!(page.contains("<th>judged") && page.contains("<td>100 %"));
+        assert!(page.contains("<th>checked") && page.contains("<td>100 %"));
         assert_eq!(page.contains("seeds is too small"), code == 0);
     }
 }
@@ -83,12 +84,12 @@ fn a_recovery_that_no_seed_judges_is_undecided() {
     for seeds in [1, 20] {
         let sweep =
             format!("sweep chaos.json --set chaos.within=1ms --set chaos.core=n1 --seeds {seeds}");
-        assert_result(&folder, &sweep, 3, "`election-liveness` was judged in no seed");
+        assert_result(&folder, &sweep, 3, "`election-liveness` was checked in no seed");
     }
 }
 
 #[test]
 fn clients_without_operations_are_not_as_expected() {
     let sweep = "sweep chaos.json --set workload=[] --seeds 20";
-    assert_result(&with_chaos(), sweep, 1, "`linearizability` was exercised in no seed");
+    assert_result(&with_chaos(), sweep, 1, "`linearizability` had nothing to check in any seed");
 }

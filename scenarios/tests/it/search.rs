@@ -103,7 +103,7 @@ fn random_settings_keep_each_set() {
     let sets = ["nodes=3", "config.tickTime=150", "network.delay=30ms", "chaos.within=1s"];
     let scenario = Scenario::load("zab-chaos").unwrap().with_sets(&sets).unwrap();
     let groups = scenario.value()["nodes"].as_array().unwrap();
-    let counted = groups.iter().rposition(|group| group["count"] == 3).unwrap();
+    let counted = groups.iter().position(|group| group["count"] == 3).unwrap();
     let count = format!("/nodes/{counted}/count");
     for seed in 0..60 {
         let drawn = randomized(&scenario, "zab", None, seed).unwrap().scenario;

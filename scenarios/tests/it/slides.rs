@@ -64,17 +64,18 @@ fn the_slide_of_a_ring_is_the_ring() {
 }
 
 #[test]
-fn a_slide_has_no_message_that_is_sent_after_its_step() {
+fn a_slide_has_no_message_of_a_later_step() {
     for name in ["split-brain", "paxos-hidden-choice"] {
         let report = report(name);
         let slides = steps(&report);
         let story = reports::Story::of(&report);
         let mut arrows = 0;
         // The last slide is the whole figure.
-        for (svg, step) in slides.iter().zip(&story.steps).take(slides.len() - 1) {
+        for (svg, pair) in slides.iter().zip(story.steps.windows(2)) {
+            let (step, next) = (&pair[0], &pair[1]);
             for sent in values(svg, "data-t") {
-                let micros = step.at.nanos().div_ceil(1_000);
-                assert!(thousandths(sent) <= micros, "{name}: {sent} ms in step {}", step.number);
+                let micros = next.at.nanos() / 1_000;
+                assert!(thousandths(sent) < micros, "{name}: {sent} ms in step {}", step.number);
                 arrows += 1;
             }
         }

@@ -195,14 +195,12 @@ fn replay_reports_whether_the_violation_occurs_again() {
     assert!(junit.contains(&command) && junit.contains(name), "{junit}");
 
     let file = format!("there/{name}");
-    let (code, out, _) = folder.texts(&format!("replay {file} --out again"));
+    let (code, out, _) = folder.texts(&format!("replay {file} --out again --detail full"));
     assert_eq!(code, 1, "{out}");
     let last = out.lines().last().unwrap();
     let why = violation["why"].as_str().unwrap();
-    assert_eq!(
-        last,
-        format!("`{invariant}` is violated again at {}: {why}", violation["at"].as_str().unwrap())
-    );
+    let at = violation["at"].as_str().unwrap();
+    assert_eq!(last, format!("✕ failed · `{invariant}` is violated again at {at}: {why}"));
     assert!(folder.read("again/raft/figure.svg").starts_with("<svg"));
 
     let text = folder.read(&file);
@@ -281,7 +279,7 @@ fn violations_are_annotated_on_github() {
     assert!(notes.starts_with("::error title=chaos"), "{notes}");
     assert!(serde_json::from_slice::<Value>(&output.stdout).is_ok(), "stdout contains only JSON");
     let page = folder.read("page.md");
-    assert!(page.contains("| ✕ failed |") && page.contains(" not exercised |"), "{page}");
+    assert!(page.contains("| ✕ failed |") && page.contains(" not checked |"), "{page}");
 }
 
 #[test]

@@ -37,7 +37,9 @@ fn a_table_tells_equal_values_apart_and_shows_the_last_write() {
 #[test]
 fn a_violation_is_at_its_wrong_reply() {
     let report = without_lesson("waro-availability");
-    let last = reports::Story::of(&report).steps.pop().unwrap();
+    let mut steps = reports::Story::of(&report).steps;
+    assert!(steps.pop().unwrap().sentence.starts_with("At the end"));
+    let last = steps.pop().unwrap();
     assert!(last.sentence.starts_with("Violation: no order"), "{last:?}");
     assert_eq!(last.node, report.trace.node_list.find("c2"));
     assert!(last.at < report.trace.end);
@@ -64,7 +66,9 @@ fn among_random_faults_a_loss_is_told_when_it_is_complete_and_with_the_faults_in
     assert!(causes.iter().any(|cause| cause.contains("is partitioned")), "{causes:#?}");
     let loss = reports::Story::of(&report).steps.pop().unwrap();
     assert!(loss.sentence.contains("writes are lost") && loss.at < report.trace.end, "{loss:?}");
-    let when = format!("{} ms: ", (loss.at.nanos() + 500_000) / 1_000_000);
+    let millis = (loss.at.nanos() + 500_000) / 1_000_000;
+    let seconds = format!("{}.{:03}", millis / 1_000, millis % 1_000);
+    let when = format!("{} s: ", seconds.trim_end_matches('0').trim_end_matches('.'));
     assert!(causes.last().unwrap().starts_with(&when), "{when} {causes:#?}");
 }
 
@@ -92,10 +96,13 @@ fn an_incident_begins_with_its_outage_and_lacks_no_fault() {
     let (story, _) = out.split_once("✓ held").unwrap();
     let outage = story.find("app is not served for").unwrap();
     assert!(outage < story.find("acknowledged writes lost:").unwrap(), "{out}");
+    let pauses = "1000 ms  r2 is paused for 1 ms. This happens 8 times, last at 8000 ms.";
+    assert!(story[outage..].contains(pauses) && story.contains("r1, the master, crashes"), "{out}");
+    let (_, rows, _) = folder.texts("own.json --no-files --rows");
     for second in 1..=8 {
-        assert!(story[outage..].contains(&format!(" {second}000 ms  r2 ")), "{second}: {out}");
+        assert!(rows.contains(&format!(" {second}000 ms  r2 ")), "{second}: {rows}");
     }
-    assert!(story.contains("r1 loses power"), "{out}");
+    assert!(rows.contains("r1 loses power"), "{rows}");
 }
 
 #[test]
@@ -128,8 +135,8 @@ fn the_terminal_tells_each_new_leader_and_claims_no_recovery() {
         text.split_whitespace().collect::<Vec<_>>().join(" ")
     };
     let short = told("lease-length-tradeoff@short");
-    let (_, after_crash) = short.split_once(" 41000 ms ").unwrap();
-    assert!(after_crash.contains(" 42040 ms "), "{short}");
+    let (_, after_crash) = short.split_once(" 41 s ").unwrap();
+    assert!(after_crash.contains(" 42.04 s "), "{short}");
     assert!(told("sen-leader-vote-majority@two-of-five").contains("until its last attempt"));
     let empty = terminal(&without_lesson("sen-no-failover@empty-restart"), false);
     let empty = empty.split_whitespace().collect::<Vec<_>>().join(" ");

@@ -31,7 +31,7 @@ fn a_late_recovery_fails_only_if_its_property_is_named() {
     let named = r#"sweep orders.json --seeds 5 --set expect={"holds":["election-liveness"]}"#;
     assert_result(&folder, named, 1, "`election-liveness` was late");
     // The worst case takes 1800 ms.
-    assert_result(&folder_with(&restart_of_all("1s")), named, 0, "as expected");
+    assert_result(&folder_with(&restart_of_all("1s")), named, 0, "✓ passed");
 }
 
 #[test]
@@ -47,7 +47,7 @@ fn a_failure_without_a_worst_case_has_its_reason_and_a_change_that_suffices() {
     let mut scenario = restart_of_all("1s");
     scenario["network"] = json!({"delay": "400ms"});
     assert_advice_suffices(&scenario, "but the minimum election timeout is");
-    assert_result(&folder_with(&scenario), "orders.json", 3, "is undecided");
+    assert_result(&folder_with(&scenario), "orders.json", 3, "? undecided `election-liveness`");
 }
 
 #[test]
@@ -114,7 +114,7 @@ fn a_sweep_that_judges_nothing_is_undecided() {
     let mut scenario = orders();
     scenario.as_object_mut().unwrap().retain(|key, _| key != "chaos" && key != "workload");
     scenario["duration"] = json!("1ms");
-    assert_result(&folder_with(&scenario), "test orders.json", 3, "no invariant was judged");
+    assert_result(&folder_with(&scenario), "test orders.json", 3, "no invariant was checked");
 }
 
 #[test]
@@ -123,7 +123,7 @@ fn a_named_kind_of_fault_that_does_not_occur_is_named() {
     // The first fault would come after the last one must have ended.
     scenario["chaos"]["every"] = json!({"min": "950ms", "max": "950ms"});
     let folder = folder_with(&scenario);
-    assert_result(&folder, "test orders.json", 0, "the fault `crash` took effect in no seed");
+    assert_result(&folder, "test orders.json", 0, "took effect in no seed: `crash`, `partition`");
     assert_result(&folder, "orders.json", 0, "took no effect in this seed: partition, crash");
     let (_, out, _) = folder_with(&orders()).texts("test orders.json --no-files");
     assert!(!out.contains("took effect in no seed"), "{out}");

@@ -37,5 +37,5 @@ fn a_single_run_reports_its_violation() {
 #[test]
 fn a_sweep_without_a_violation_fails_with_the_error() {
     let (code, text) = blocked("sweep raft-vote-survives-crash --seeds 1", &[], "summary.json");
-    assert!(code == 2 && text.contains("✓ as expected"), "{code}: {text}");
+    assert!(code == 2 && text.contains("✓ passed"), "{code}: {text}");
 }

@@ -17,7 +17,7 @@ const LAYERS: [(&str, &str); 5] = [
     ),
     (
         "reports/src",
-        "sort first_difference program lang svg preset report sample story/words \
+        "sort first_difference program lang times script svg preset report sample story/words \
          story/fault_words story/faults proof story timeline proof/outage measure comparison \
          charts sweep history figure/choose figure/layout figure/marks \
          figure/tables figure/concepts figure/draw figure why player formats",
@@ -53,7 +53,7 @@ const PARTS: &str = "map config spellings random mutants state operation admin r
                      leftovers requests serf shard search controller broker resolution group \
                      standing node server sentinel participant coordinator client sentinel/client \
                      router invariants sentinel/invariants view details recorded nodes script \
-                     sentinel/recorded sentinel/protocol cluster deprecated";
+                     stories sentinel/recorded sentinel/protocol cluster deprecated";
 
 /// The place of `path` in a list: that of the longest name which it begins with.
 fn place(layers: &str, path: &str) -> Option<usize> {

@@ -32,7 +32,7 @@ const TEXTS: [&str; 12] = [
 
 /// The functions that may read a text, by file. None of them depends on the words of a protocol
 /// for anything but another text.
-const ALLOWED: [(&str, &str); 22] = [
+const ALLOWED: [(&str, &str); 23] = [
     // Grammar, punctuation, and short forms of a text.
     ("comparison/mod.rs", "headline names"),
     ("comparison/strips.rs", "draw_wall_from labels"),
@@ -48,6 +48,8 @@ const ALLOWED: [(&str, &str); 22] = [
     ("story/words.rs", "first_clauses fmt full_stop ranges rounded serialize two"),
     // Templates, and the nodes in a text that a scenario or an invariant has written.
     ("story/sentence.rs", "foreign of_caption repeats_verb_of"),
+    // The names that a protocol has declared for its usual stories.
+    ("story/usual.rs", "named"),
     // The names of options and of placeholders are identifiers, too.
     ("story/outages/reason.rs", "of_rule"),
     ("audit/src/why.rs", "clause has_own_setting lacks_majority"),

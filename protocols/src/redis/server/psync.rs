@@ -17,8 +17,7 @@ const REQUESTED: Reason = ("requested", "the replica has no data of a master");
 const ID_MISMATCH: Reason = ("id-mismatch", "its replication ID belongs to another history");
 const SECOND_OFFSET: Reason =
     ("beyond-second-offset", "it has executed writes that are not part of this history");
-const NOT_IN_BACKLOG: Reason =
-    ("not-in-backlog", "the backlog (repl-backlog-size) no longer reaches back that far");
+const NOT_IN_BACKLOG: Reason = ("not-in-backlog", "the backlog no longer reaches back that far");
 
 impl Server {
     /// The error for a `PING` or `PSYNC` of a replica that this server cannot synchronize now.

@@ -137,6 +137,10 @@ impl<'s, 'a> Ranking<'s, 'a> {
         base.ops.retain(|op| !ops.contains(op) && decisive::admits(scene, window, &scene.ops[*op]));
         base.ops.splice(..0, ops);
         base.bursts.retain(|message, times| *times > 0 || !scene.lesson.has_message(*message));
+        if scene.script.is_some() {
+            // Such an arrow is the one attempt that its caption tells.
+            base.bursts.retain(|id, _| decisive.iter().all(|i| scene.messages[*i].id != *id));
+        }
         let mut rounds = rounds_of(scene, window, &base.bursts);
         pick::score(scene, story, &base, &mut rounds);
         base.folds = fold_routine(scene, &rounds);

@@ -8,8 +8,8 @@ use super::fold::SCORE_MIN;
 use super::pick::{causes_of, is_mentioned, lost_in};
 use super::rounds::Round;
 use crate::report::violations;
+use crate::script::Script;
 use crate::sort::{IntoSet, Sort};
-use crate::story::script::Script;
 use crate::story::{Fate, Message, Scene, Story, episode};
 
 pub(super) fn hide(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {

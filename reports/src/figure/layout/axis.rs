@@ -81,6 +81,52 @@ impl Axis {
         }
     }
 
+    /// An axis on which all waits are compressed, so that each exchange of messages with this
+    /// `delay` can be seen. `None` if the waits are too many for that.
+    pub(crate) fn of_exchanges(
+        mut moments: Vec<Instant>,
+        edges: (Px, Px),
+        rooms: &[Room],
+        delay: u64,
+    ) -> Option<Self> {
+        const DELAYS_PER_WAIT: u64 = 8;
+        const MESSAGE_WIDTH: u64 = 260;
+        moments.order();
+        moments.dedup();
+        let ends = (moments.first()?.nanos(), moments.last()?.nanos());
+        let gap = |pair: &[Instant]| Room { from: pair[0], to: pair[1], width: BREAK_MIN };
+        let mut gaps: Vec<Room> = moments.windows(2).map(gap).collect();
+        gaps.retain(|gap| gap.nanos() > BREAK_NANOS_MIN.max(DELAYS_PER_WAIT * delay));
+        let whole = edges.1 - edges.0;
+        let left = whole - BREAK_MIN * count_px(gaps.len());
+        if gaps.is_empty() || left < whole / 4 {
+            return None;
+        }
+        let busy = ends.1 - ends.0 - gaps.iter().map(Room::nanos).sum::<u64>();
+        let wanted = Px::try_from(busy * MESSAGE_WIDTH / delay.max(1)).unwrap_or(left);
+        let mut spare = left - wanted.min(left * 2 / 3).max(1);
+        // The longest waits get the room for their labels first.
+        gaps.order_by(|gap| Reverse(gap.nanos()));
+        for gap in &mut gaps {
+            let has_most = |room: &&Room| {
+                2 * gap.to.min(room.to).since(gap.from.max(room.from)).as_nanos() > room.nanos()
+            };
+            let label = rooms.iter().filter(has_most).map(|room| room.width).max().unwrap_or(0);
+            let more = (label - gap.width).clamp(0, spare);
+            gap.width += more;
+            spare -= more;
+        }
+        // What the messages do not need goes to the waits, and more of it to a longer one.
+        let unused =
+            i64::from((whole - wanted - gaps.iter().map(|gap| gap.width).sum::<Px>()).max(0));
+        let weight = |gap: &Room| gap.nanos().isqrt().cast_signed();
+        let weights: i64 = gaps.iter().map(weight).sum();
+        for gap in &mut gaps {
+            gap.width += clamp_px(unused * weight(gap) / weights);
+        }
+        Some(Self::with_breaks(ends, edges, gaps))
+    }
+
     pub(crate) fn linear(window: Window, edges: (Px, Px)) -> Self {
         Self::new(vec![window.from, window.to], edges, &[], 0)
     }

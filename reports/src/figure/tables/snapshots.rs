@@ -76,8 +76,11 @@ pub(crate) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
         });
         return named.collect();
     }
+    let needs_difference = scene.script.is_some() && chosen.detail == crate::preset::Detail::Lesson;
     if rows::is_by_rows(scene) {
-        return owners::take(scene, chosen).unwrap_or_else(|| rows::take(scene, chosen));
+        let shots = owners::take(scene, chosen).unwrap_or_else(|| rows::take(scene, chosen));
+        // A single table of values only repeats the last caption.
+        return if needs_difference && shots.len() == 1 { Vec::new() } else { shots };
     }
     let fault = scene.first_fault().filter(|at| *at < chosen.to);
     let mut shots = Vec::new();
@@ -101,8 +104,7 @@ pub(crate) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
     shots.push(shot(scene, chosen.end_shot, &end_words(scene, chosen)));
     drop_what_shows_nothing(scene, &mut shots);
     // A loss can show as a difference between two tables that each agree.
-    let may_agree = scene.script.is_none() || scene.violation.is_some();
-    if !may_agree && chosen.detail == crate::preset::Detail::Lesson {
+    if needs_difference && scene.violation.is_none() {
         let first = shots.iter().position(|shot| shot.difference.is_some());
         shots.drain(..first.unwrap_or(shots.len()));
     }

@@ -1,11 +1,16 @@
 //! The captions of a script: each step with its result, what the protocol does about it, and how
 //! things stand at the end.
 
-use sim_engine::{Caption, Detail, Ending, EventKind, NodeId, Operation, Reply};
+use std::collections::BTreeSet;
+
+use sim_engine::{
+    Caption, Detail, Ending, EventKind, Instant, NodeId, Operation, Reply, TraceEvent,
+};
 
 use super::{Draft, Drafts, Kind};
+use crate::script::Script;
 use crate::story::scene::{Op, Scene};
-use crate::story::script::{self, Script};
+use crate::story::script;
 use crate::story::sentence::Sentence;
 use crate::story::usual::{self, Occurrence};
 use crate::story::{ending, words};
@@ -21,10 +26,16 @@ const UNUSUAL_MAX: i32 = 91;
 const PART_OF_REACTION: i32 = 88;
 const OPERATION: i32 = 80;
 const PART_OF_OPERATION: i32 = 70;
-/// What a story loses when it is told again.
+/// An operation of a workload that fails. The outage says as much.
+const FAILED_LOAD: i32 = 60;
+/// What a story loses when it is told again, or only prepares the first fault.
 const REPETITION: i32 = 12;
 /// A lighter fact is a detail of the protocol.
 const UNUSUAL_MIN: i32 = 55;
+/// What a fact gains because no usual story has it.
+const SURPRISE: i32 = 6;
+/// A fact that occurs for each so many operations of a workload belongs to them.
+const OPERATIONS_PER_ROUTINE: usize = 8;
 
 impl<'a> Drafts<'_, 'a> {
     pub(super) fn tell_incident(&mut self, script: Script<'_>) {
@@ -35,29 +46,38 @@ impl<'a> Drafts<'_, 'a> {
                 || occurrences.iter().any(|it| it.fact.id == draft.event)
         };
         let kept: Vec<Draft> = self.list.iter().filter(|it| is_kept(it)).cloned().collect();
+        self.drop_routine();
         self.keep_decisions();
         self.list.retain(|draft| !is_kept(draft));
         self.list.extend(kept);
         for draft in self.list.iter_mut().filter(|draft| !draft.is_decision) {
-            rank(draft, script, &occurrences);
+            rank(draft, scene, script, &occurrences);
         }
+        self.add_other_steps();
         self.join_equal_faults();
-        self.add_starts();
         for index in script::ops(scene) {
-            self.add_result(&scene.ops[index]);
+            self.add_result(&scene.ops[index], &occurrences);
         }
-        if let Some(last) = scene.events_back_from(sim_engine::Instant::NEVER).next() {
-            let end = sim_engine::TraceEvent {
-                at: last.at.max(scene.trace.end),
-                node: None,
-                ..last.clone()
-            };
+        if let Some(last) = scene.events_back_from(Instant::NEVER).next() {
+            let end = TraceEvent { at: last.at.max(scene.trace.end), node: None, ..last.clone() };
             self.push(&end, Sentence::plain(ending::sentence(scene)), ENDING, (Kind::Ending, 0));
             if let Some(draft) = self.list.last_mut() {
                 draft.sign = None;
                 draft.sources.clear();
             }
         }
+    }
+
+    /// Removes the facts that a workload causes all the time.
+    fn drop_routine(&mut self) {
+        let scene = self.scene;
+        let begin = script::begin(scene);
+        let facts = self.list.iter().filter(|draft| matches!(draft.kind, Kind::Fact(_)));
+        let mut routine: BTreeSet<Kind> =
+            facts.filter(|it| it.at < begin).map(|it| it.kind).collect();
+        let least = (scene.ops.len() / OPERATIONS_PER_ROUTINE).max(2 * scene.trace.node_list.len());
+        routine.retain(|kind| self.list.iter().filter(|draft| draft.kind == *kind).count() > least);
+        self.list.retain(|draft| !scene.has_workload() || !routine.contains(&draft.kind));
     }
 
     /// Tells a fault of several nodes once, and counts its repetitions.
@@ -67,12 +87,10 @@ impl<'a> Drafts<'_, 'a> {
         let mut faults: Vec<Draft> = self.list.extract_if(.., |it| is_fault(it)).collect();
         while !faults.is_empty() {
             let mut first = faults.remove(0);
-            let predicate = |it: &Draft| Some(it.sentence.without(it.sentence.nodes().next()?));
+            let predicate =
+                |it: &Draft| Some(it.sentence.text().replace(node_list.name(it.node?), ""));
             let is_twin = |it: &mut Draft| {
-                it.at == first.at
-                    && it.node.is_some()
-                    && predicate(it).is_some()
-                    && predicate(it) == predicate(&first)
+                it.at == first.at && it.node.is_some() && predicate(it) == predicate(&first)
             };
             let twins: Vec<Draft> = faults.extract_if(.., is_twin).collect();
             let is_like = |one: &Draft, other: &Draft| one.sentence.text() == other.sentence.text();
@@ -100,26 +118,33 @@ impl<'a> Drafts<'_, 'a> {
         }
     }
 
-    /// The nodes that a step starts.
-    fn add_starts(&mut self) {
+    /// The steps that drop messages or start nodes.
+    fn add_other_steps(&mut self) {
         let scene = self.scene;
         for step in script::steps(scene) {
-            let is_start = |event: &&sim_engine::TraceEvent| {
-                matches!(event.what, EventKind::Started { incarnation: 0 }) && event.id > step.id
-            };
-            if !script::did(step, "start") || self.described.contains(&step.id) {
+            if self.described.contains(&step.id) {
                 continue;
             }
-            for event in scene.events_at(step.at).filter(is_start) {
+            if let Some(effect) = script::effect(scene, step) {
+                self.push(step, self.foreign(&effect), FAULT_END, (Kind::Command, 6));
+            }
+            let is_start = |event: &&TraceEvent| {
+                matches!(event.what, EventKind::Started { incarnation: 0 }) && event.id > step.id
+            };
+            let events = scene.events_at(step.at).filter(|_| script::did(step, "start"));
+            for event in events.filter(is_start) {
+                if self.list.iter().any(|draft| draft.event == event.id) {
+                    continue;
+                }
                 let Some(node) = event.node else { continue };
                 let sentence = Sentence::of_node("{node} starts.", node, &scene.trace.node_list);
-                self.push(event, sentence, STEP, (Kind::Restart, 6));
+                self.push(event, sentence, STEP, (Kind::FaultEnd, 2));
             }
         }
     }
 
     /// The result of an operation that a step has begun.
-    fn add_result(&mut self, op: &Op<'a>) {
+    fn add_result(&mut self, op: &Op<'a>, occurrences: &[Occurrence<'_>]) {
         let scene = self.scene;
         let end = op.end.map_or(op.invoked, |(_, event, _)| event);
         if let Some(failure) = self.list.iter_mut().find(|it| it.event == end) {
@@ -144,22 +169,46 @@ impl<'a> Drafts<'_, 'a> {
         };
         let caption = Caption { template, values };
         let sentence = Sentence::of_caption(&caption, op.client, &scene.trace.node_list);
-        self.push(event, sentence, score, (Kind::Operation, 3));
+        // The caption of a commit has room for the reply that follows from it.
+        let own =
+            occurrences.iter().find(|it| it.is_of_operation && it.is_last && it.since == op.from);
+        let is_alone = scene.ops.iter().all(|other| {
+            other.invoked == op.invoked
+                || other.from > event.at
+                || other.end.is_some_and(|it| it.0 < op.from)
+        });
+        let commit = own.and_then(|own| self.list.iter_mut().find(|it| it.event == own.fact.id));
+        match commit.filter(|_| is_alone && *reply == Reply::Done) {
+            Some(commit) => {
+                commit.sentence.append(&sentence);
+                commit.sources.push(end);
+                commit.score = commit.score.max(score);
+                commit.is_merged = true;
+            }
+            None => self.push(event, sentence, score, (Kind::Operation, 3)),
+        }
     }
 }
 
-fn rank(draft: &mut Draft, script: Script<'_>, occurrences: &[Occurrence<'_>]) {
+fn rank(draft: &mut Draft, scene: &Scene<'_>, script: Script<'_>, occurrences: &[Occurrence<'_>]) {
     let Kind::Fact(name) = draft.kind else {
         match draft.kind {
             Kind::Fault | Kind::Crash | Kind::Wipe | Kind::Command => draft.score = STEP,
             Kind::FaultEnd | Kind::Restart => draft.score = FAULT_END,
+            Kind::Operation if scene.has_workload() => draft.score = draft.score.min(FAILED_LOAD),
+            Kind::Violation => {}
             _ => return,
         }
-        draft.repeat_cost = 2;
+        draft.repeat_cost = if draft.kind == Kind::Violation { 5 } else { 2 };
         return;
     };
     let mut declared = script.stories.iter().flat_map(|story| story.events);
-    if script.chosen.contains(&draft.event) {
+    // With another seed, a lesson can have chosen the echo at another node.
+    let is_echo = occurrences.iter().any(|it| {
+        let is_alike = matches!(&it.fact.what, EventKind::Fact(fact) if fact.name == name);
+        is_alike && !it.is_of_operation && !script.chosen.contains(&it.fact.id)
+    });
+    if script.chosen.contains(&draft.event) && !is_echo {
         draft.score = CHOSEN;
         draft.repeat_cost = 2;
     } else if let Some(usual) = occurrences.iter().find(|it| it.fact.id == draft.event) {
@@ -169,7 +218,9 @@ fn rank(draft: &mut Draft, script: Script<'_>, occurrences: &[Occurrence<'_>]) {
             (true, true) => OPERATION,
             (true, false) => PART_OF_OPERATION,
         };
-        let repetitions = i32::from(usual.is_repeated) * if usual.is_last { 1 } else { 2 };
+        let is_preparation = scene.first_fault().is_some_and(|fault| draft.at < fault);
+        let is_minor = usual.is_repeated || (is_preparation && !usual.is_of_operation);
+        let repetitions = i32::from(is_minor) * if usual.is_last { 1 } else { 2 };
         draft.score = first - repetitions * REPETITION;
         draft.repeat_cost = 0;
     } else if declared.any(|event| event.fact == name) {
@@ -178,7 +229,7 @@ fn rank(draft: &mut Draft, script: Script<'_>, occurrences: &[Occurrence<'_>]) {
     } else if draft.score < UNUSUAL_MIN && !script.stories.is_empty() {
         draft.score = 0;
     } else {
-        draft.score = draft.score.min(UNUSUAL_MAX);
+        draft.score = (draft.score + SURPRISE).min(UNUSUAL_MAX);
     }
 }
 

@@ -140,5 +140,5 @@ fn runs_in_which_an_invariant_is_suspended_are_counted() {
     let explored = search(&scenario, 1).run(&Workers::new(Some(1)), &|_| ()).unwrap();
     let suspended = explored.total.suspended["requests-answered"];
     assert!((1..explored.total.runs).contains(&suspended), "{suspended}");
-    assert!(explored.notes().iter().any(|(heading, _)| *heading == "suspended"));
+    assert!(explored.notes().iter().any(|(heading, _)| *heading == "no guarantee"));
 }

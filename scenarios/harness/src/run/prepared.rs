@@ -128,7 +128,9 @@ pub fn prepare(
     let is_model = logs.is_none() && scenario.registry.setup.is_none();
     let is_taught =
         mutant.is_none_or(|(_, is_override)| !is_override && scenario.file.has_figure());
-    let is_script = scenario.file.chaos.is_none() && is_model && is_taught;
+    // A workload without any step is a measurement, and no incident.
+    let is_load = scenario.file.steps.is_empty() && !scenario.file.workload.is_empty();
+    let is_script = scenario.file.chaos.is_none() && !is_load && is_model && is_taught;
     Ok(Prepared {
         stories: is_script.then_some(built.stories),
         scenario: scenario.label(),

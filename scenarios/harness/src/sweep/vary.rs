@@ -30,7 +30,8 @@ fn values(words: &str) -> Result<Vec<String>, Problem> {
     let Some((path, values)) = words.split_once('=').filter(|(path, _)| !path.is_empty()) else {
         return Err(at(words, "expected PATH=A..B or PATH=A,B,C").hint(hint.to_owned()));
     };
-    let list: Vec<String> = match values.split_once("..") {
+    // `150ms..300ms` is one value, and a list of them has commas.
+    let list: Vec<String> = match values.split_once("..").filter(|_| !values.contains(',')) {
         Some((from, to)) => {
             let (Ok(from), Ok(to)) = (from.parse::<i64>(), to.parse::<i64>()) else {
                 let what = format!("`{values}` is not a range of whole numbers");
@@ -44,12 +45,21 @@ fn values(words: &str) -> Result<Vec<String>, Problem> {
             }
             (from..to).map(|n| n.to_string()).collect()
         }
-        None => values.split(',').map(|value| value.trim().to_owned()).collect(),
+        None => items(values).map(|value| value.trim().to_owned()).collect(),
     };
     if list.iter().any(String::is_empty) {
         return Err(at(words, "a value is empty").hint(hint.to_owned()));
     }
     Ok(list.iter().map(|value| format!("{path}={value}")).collect())
+}
+
+/// Splits at the commas outside the brackets of JSON.
+fn items(list: &str) -> impl Iterator<Item = &str> {
+    let mut depth = 0;
+    list.split(move |sign| {
+        depth += i32::from("[{".contains(sign)) - i32::from("]}".contains(sign));
+        sign == ',' && depth == 0
+    })
 }
 
 fn at(words: &str, what: &str) -> Problem {
@@ -72,6 +82,7 @@ mod tests {
         assert_eq!(of(&["nodes=3..6"]).unwrap(), ["nodes=3", "nodes=4", "nodes=5"]);
         let both = ["a=1 b=x", "a=1 b=y", "a=2 b=x", "a=2 b=y"];
         assert_eq!(of(&["a=1,2", "b=x, y"]).unwrap(), both);
+        assert_eq!(of(&["a=1s..2s,[1,2]"]).unwrap(), ["a=1s..2s", "a=[1,2]"]);
         assert_eq!(of(&["a=-1..1"]).unwrap(), ["a=-1", "a=0"]);
     }
 

@@ -17,6 +17,7 @@ use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem, verdict_of};
 use crate::cli::args::{Detail, MutantsArguments, MutantsFormat};
 use crate::cli::command::{changes, command};
 use crate::cli::files::Files;
+use crate::cli::guesses::{self, Wanted};
 use crate::cli::mishaps::Mishaps;
 use crate::cli::ranges::SeedRange;
 use crate::cli::{folder, input, interrupt, output};
@@ -117,6 +118,7 @@ fn selection(arguments: &MutantsArguments) -> Result<Vec<(&'static Entry, Vec<St
     }
     let mut scenarios = Vec::new();
     for name in names {
+        let name = guesses::scenario(name, Wanted::RandomFaults).unwrap_or(name);
         for scenario in input::harness_scenario(name)?.with_variants()? {
             let sets = arguments.search.where_random(&[], &scenario);
             scenarios.push(scenario.with_sets(&sets)?);

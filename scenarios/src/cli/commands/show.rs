@@ -26,6 +26,8 @@ pub(crate) fn answer(arguments: &ShowArguments) -> Result<Answer, Problem> {
     let of_failure = || input::failure(&arguments.name)?.scenario().map(Scenario::from);
     let scenario =
         input::scenario(&arguments.name).or_else(|problem| of_failure().map_err(|_| problem))?;
+    let sets = arguments.search.after(&[], &scenario)?;
+    let scenario = scenario.with_sets(&sets)?;
     let translations = arguments.language.load()?;
     let _language = translations.enter(Some(&scenario));
     let mut out = match (arguments.source, &scenario.variant) {

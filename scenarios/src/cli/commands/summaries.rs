@@ -13,10 +13,13 @@ use serde_json::Value;
 
 use crate::cli::answer::{Answer, MET, OUR_BUG, UNDECIDED, UNMET, io_problem, verdict_of};
 use crate::cli::args::{Detail, Format};
-use crate::cli::commands::verdict::Verdict;
+use crate::cli::commands::verdict::{Verdict, first_lines};
 use crate::cli::mishaps::Mishaps;
 use crate::cli::old_summary::OLD_FORMAT;
 use crate::cli::{files, input, interrupt, old_summary, output, records};
+
+/// The lines that several sweeps get.
+const SWEEPS_MAX: usize = 7;
 
 // The options for the output of `sweep`, `test` and `merge`.
 #[derive(Debug, clap::Args)]
@@ -249,24 +252,28 @@ pub(super) fn printed(
             answer.verdict = if one.awaits_merge() {
                 verdict_of(UNDECIDED, "decided by `merge`")
             } else if one.is_undecided() {
-                verdict_of(UNDECIDED, "")
+                let is_unfinished = one.is_only_unfinished() && code != MET;
+                let next = "a larger `--budget` runs the rest; `--allow-unfinished` accepts this";
+                verdict_of(
+                    UNDECIDED,
+                    if is_unfinished && !swept.is_interrupted { next } else { "" },
+                )
             } else {
                 verdict_of(code, "`--detail full` lists each invariant")
             };
         }
         (all, detail) => {
             let verdict = Verdict::of(all);
-            answer.out = all.iter().filter(|_| is_listed).map(digest_line).collect();
+            let lines =
+                all.iter().filter(|_| is_listed).map(|it| format!("  {}", it.in_one_line()));
+            answer
+                .out
+                .extend(first_lines(lines.collect(), SWEEPS_MAX).into_iter().map(|it| it + "\n"));
             answer.out += &verdict.text(detail);
             answer.verdict = verdict.closing_line();
         }
     }
     mishaps.report(answer)
-}
-
-fn digest_line(summary: &SweepSummary) -> String {
-    let digest = format!("digest {}", summary.digest);
-    format!("  {} · {}\n", summary.label(), reports::lang::translate(&digest))
 }
 
 /// The same summaries with paths of failure files from the current directory.

@@ -12,7 +12,7 @@ use crate::cli::account::Account;
 use crate::cli::answer::Answer;
 use crate::cli::args::{Detail, Format};
 use crate::cli::commands::plan::{Case, Limits, Plan, label, sweeps};
-use crate::cli::commands::summaries::{Printing, locate_failures, printed};
+use crate::cli::commands::summaries::{Printing, Swept, locate_failures, printed};
 use crate::cli::commands::vary;
 use crate::cli::comparison::{ABORTED, Sample};
 use crate::cli::guesses::{self, Wanted};
@@ -98,7 +98,7 @@ pub(crate) fn answer(arguments: &SweepArguments) -> Result<Answer, Problem> {
     let has_table = !arguments.vary.is_empty() && arguments.printing.format == Format::Text;
     let has_charts = folder.is_some() && (arguments.charts || !arguments.vary.is_empty());
     let sample = (has_table || has_charts)
-        .then(|| measure(arguments, &plan, summaries, &mut mishaps))
+        .then(|| measure(arguments, &plan, &swept, &mut mishaps))
         .transpose()?;
     if let Some(folder) = &folder
         && may_repeat_seeds(arguments)
@@ -129,10 +129,14 @@ fn may_repeat_seeds(arguments: &SweepArguments) -> bool {
 fn measure(
     arguments: &SweepArguments,
     plan: &Plan<'_>,
-    summaries: &[SweepSummary],
+    swept: &Swept,
     mishaps: &mut Mishaps,
 ) -> Result<Sample, Problem> {
     let sweeps = sweeps(plan)?;
+    let summaries = &swept.summaries;
+    if swept.is_interrupted {
+        return Ok(Sample::empty(&sweeps, "the sweep was interrupted"));
+    }
     if !may_repeat_seeds(arguments) {
         return Ok(Sample::empty(&sweeps, "the sweep has `--budget` or `--shard`"));
     }

@@ -30,6 +30,8 @@ pub(super) fn text(sample: &Sample, located: &[SweepSummary]) -> String {
     };
     let mut lines = vec![table, translate(&extent).into_owned()];
     lines.extend(sample.seeds.is_ok().then(|| translate(values::KEY).into_owned()));
+    let on_losses = values::note_on_losses(&sample.series).filter(|_| sample.seeds.is_ok());
+    lines.extend(on_losses.map(|note| translate(note).into_owned()));
     lines.push(Verdict::of(located).text(Detail::Lesson));
     lines.join("\n")
 }
@@ -39,7 +41,8 @@ fn verdict(summary: &SweepSummary) -> String {
         return translate("decided by `merge`").into_owned();
     }
     let (sign, word) = summary.expectation.words();
-    format!("{sign} {}", translate(word))
+    let verdict = format!("{sign} {}", translate(word));
+    [vec![verdict], summary.allowed_in_brief()].concat().join(" · ")
 }
 
 /// Writes the chart, and adds it to the report. That was written before the seeds were measured,

@@ -1,5 +1,6 @@
 //! One verdict for many sweeps: a line for each failure, and a closing line.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use reports::lang::translate;
@@ -14,7 +15,7 @@ use crate::cli::command;
 /// The number of scenarios listed as the slowest.
 const SLOWEST: usize = 3;
 /// What fits a screen: notes, tests that have not passed, and the reasons of a failed one.
-const NOTES_MAX: usize = 6;
+const NOTES_MAX: usize = 4;
 const PROBLEMS_MAX: usize = 8;
 const REASONS_MAX: usize = 4;
 
@@ -41,7 +42,10 @@ pub(super) struct Verdict {
     input: Option<Account>,
     #[serde(skip)]
     slowest: Vec<String>,
-    /// The notes as people read them.
+    /// The first notes are those of so many failure files.
+    #[serde(skip)]
+    passed_files: usize,
+    /// The others as people read them.
     #[serde(skip)]
     brief_notes: Vec<Note>,
 }
@@ -94,8 +98,9 @@ impl Verdict {
             awaiting_merge: awaiting.len(),
             seeds: summaries.iter().map(|summary| summary.seeds.run).sum(),
             problems,
-            notes: notes(summaries, SweepSummary::notes),
-            brief_notes: notes(summaries, SweepSummary::brief_notes),
+            notes: passed_files(summaries).chain(notes(summaries, SweepSummary::notes)).collect(),
+            passed_files: passed_files(summaries).count(),
+            brief_notes: merged(&notes(summaries, SweepSummary::brief_notes)),
             input: None,
             slowest: slowest.map(|it| format!("{} {} s", it.scenario, it.timing.wall_s)).collect(),
         }
@@ -112,8 +117,10 @@ impl Verdict {
         let line =
             |sign: char, note: &Note| format!("{sign} {}: {}", note.name, translate(&note.text));
         let known = self.known_failures.iter().map(|note| line('!', note));
-        let notes = if is_full { &self.notes } else { &self.brief_notes };
-        let notes = known.chain(notes.iter().map(|note| line('✓', note)));
+        let (of_files, of_sweeps) = self.notes.split_at(self.passed_files);
+        let of_sweeps = if is_full { of_sweeps } else { &self.brief_notes };
+        let notes = known.chain(of_sweeps.iter().map(|note| line('–', note)));
+        let notes = notes.chain(of_files.iter().map(|note| line('✓', note)));
         let mut lines = first_lines(notes.collect(), room(NOTES_MAX));
         let mut problems: Vec<&Finding> = self.problems.iter().collect();
         problems.sort_by_key(|problem| problem.is_undecided);
@@ -155,7 +162,7 @@ impl Verdict {
 }
 
 /// [`at_most`] for lines that are translated already.
-fn first_lines(lines: Vec<String>, most: usize) -> Vec<String> {
+pub(super) fn first_lines(lines: Vec<String>, most: usize) -> Vec<String> {
     let is_cut = lines.len() > most;
     let mut lines = at_most(lines, most);
     if let Some(last) = lines.last_mut().filter(|_| is_cut) {
@@ -164,14 +171,35 @@ fn first_lines(lines: Vec<String>, most: usize) -> Vec<String> {
     lines
 }
 
-fn notes(summaries: &[SweepSummary], of_sweep: fn(&SweepSummary) -> Vec<String>) -> Vec<Note> {
+fn passed_files(summaries: &[SweepSummary]) -> impl Iterator<Item = Note> {
     let passed = replayed(summaries).filter(|replayed| replayed.expectation == Judgment::Met);
-    let of_files = passed.filter(|passed| !passed.is_known_failure()).map(Note::of_replay);
-    // Any other sweep has a line of its own, and must not appear with the sign of a pass.
+    passed.filter(|passed| !passed.is_known_failure()).map(Note::of_replay)
+}
+
+/// One note for all sweeps that have the same, the most frequent one first.
+fn merged(notes: &[Note]) -> Vec<Note> {
+    let mut names = BTreeMap::<&str, Vec<&str>>::new();
+    for Note { name, text } in notes {
+        names.entry(text).or_default().push(name);
+    }
+    let mut groups: Vec<_> = names.into_iter().collect();
+    groups.sort_by_key(|(_, names)| std::cmp::Reverse(names.len()));
+    let note = |(text, names): (&str, Vec<&str>)| {
+        let name = match names[..] {
+            [one] => one.to_owned(),
+            _ => translate(&format!("{} sweeps", names.len())).into_owned(),
+        };
+        Note { name, text: text.to_owned() }
+    };
+    groups.into_iter().map(note).collect()
+}
+
+fn notes(summaries: &[SweepSummary], of_sweep: fn(&SweepSummary) -> Vec<String>) -> Vec<Note> {
+    // Any other sweep has a line of its own.
     let of_sweeps = summaries.iter().filter(|summary| summary.is_met()).flat_map(|summary| {
         of_sweep(summary).into_iter().map(|text| Note { name: summary.label(), text })
     });
-    of_files.chain(of_sweeps).collect()
+    of_sweeps.collect()
 }
 
 impl Note {
@@ -197,7 +225,7 @@ impl Finding {
         (expectation != Judgment::Met).then(|| Self {
             name: file,
             why: vec![why.clone()],
-            plain_why: vec![why],
+            plain_why: vec![reports::times::spoken(&why)],
             command,
             is_undecided,
             is_unfinished: false,

@@ -49,7 +49,7 @@ fn keys_of_a_takeover_without_slots_are_a_known_limit() {
 #[test]
 fn a_known_limit_does_not_hide_a_mutant_in_the_same_run() {
     let folder = with_case("vote-after-restart");
-    let why = "`no-vote-after-failover` was violated";
+    let why = "✕ violated no-vote-after-failover";
     assert_result(&folder, "s.json --mutant vote-again-at-once", 1, why);
 }
 
@@ -58,7 +58,7 @@ fn a_known_limit_does_not_hide_a_mutant_in_the_same_run() {
 fn a_decision_is_judged_by_messages_disks_and_time() {
     let folder = Folder::new("verdicts-cluster");
     for (scenario, mutant, why) in [
-        ("rcl-no-failover@other-master", "data-age-reset", "with data older than 5000 ms"),
+        ("rcl-no-failover@other-master", "data-age-reset", "with data older than 5 s"),
         ("rcl-replica-rank-delay", "ignore-offsets", "but its rank is 1"),
         ("rcl-vote-conditions", "vote-delay-per-replica", "about the same master again"),
         ("rcl-no-failover", "win-among-reachable", "with 1 of 3 votes"),
@@ -136,9 +136,10 @@ fn each_node_must_rejoin() {
 #[test]
 fn random_settings_allow_the_time_to_rejoin() {
     // This seed draws round trips beyond the node timeout.
-    let words = "redis-cluster-chaos --randomize --seed 525";
+    let words = "redis-cluster-chaos --randomize --seed 525 --detail full";
     let folder = Folder::new("verdicts-cluster");
-    for part in ["Messages take 20–400 ms", r#""node_timeout":"500ms""#, "held members-rejoin"] {
+    for part in ["Messages take 20–400 ms", r#""node_timeout":"500ms""#, "✓ held members-rejoin"]
+    {
         assert_result(&folder, words, 0, part);
     }
 }

@@ -43,8 +43,8 @@ fn stale_lease_read_is_exempt_only_if_the_drift_caused_it() {
     let folder = with_regression("raft-lease-with-a-slow-clock");
     assert_result(&folder, "s.json --format json", 0, "clocks drift by more than the lease allows");
     let words = "s.json --set steps.1.do.clock-drift.ppm=-50000 --mutant local-read";
-    assert_result(&folder, words, 1, "`no-stale-reads` was violated");
-    assert_result(&folder, words, 1, "`linearizability` was violated");
+    assert_result(&folder, words, 1, "✕ violated no-stale-reads");
+    assert_result(&folder, words, 1, "✕ violated linearizability");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use crate::folder::{Folder, assert_result};
 fn the_hint_of_a_limited_run_suffices() {
     let folder = Folder::new("limit");
     let (code, out, notes) = folder.texts("split-brain --set events_max=30 --no-files");
-    assert!(code == 3 && out.contains("undecided") && !out.contains("not as expected"), "{out}");
+    assert!(code == 3 && out.ends_with("? undecided\n") && !out.contains('✕'), "{out}");
     let hint = notes.split('`').nth(1).unwrap();
     assert_result(&folder, &format!("split-brain {hint}"), 0, "held");
     assert_result(&folder, "split-brain --set events_max=30 --format json", 3, r#""undecided","#);

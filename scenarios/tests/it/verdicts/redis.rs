@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::folder::{Folder, assert_result};
 
-const LOST: &str = "`acknowledged-writes-survive` was violated";
+const LOST: &str = "✕ violated acknowledged-writes-survive";
 
 fn regression(name: &str) -> Value {
     let path = format!("{}/tests/testdata/regressions/{name}.json", env!("CARGO_MANIFEST_DIR"));
@@ -135,7 +135,7 @@ fn two_masters_in_one_epoch_are_a_known_limit_only_after_an_overlap() {
     let folder = with_limits(regression("sentinel-overlapping-failovers"));
     assert_result(&folder, "s.json", 0, "known limit: overlapping failovers");
     let words = "s.json --mutant equal-config-epochs";
-    assert_result(&folder, words, 1, "`sentinels-agree` was violated");
+    assert_result(&folder, words, 1, "✕ violated sentinels-agree");
 }
 
 #[test]

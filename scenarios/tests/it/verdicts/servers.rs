@@ -216,8 +216,8 @@ fn story(file: &str) -> String {
 #[test]
 fn a_story_tells_all_nodes_that_crash_together() {
     let story = story(include_str!("../../testdata/regressions/sentinels-return-late.json"));
-    assert!(story.contains("s1, s2 and s3 crash."), "{story}");
-    assert!(story.contains("r1 is killed."), "{story}");
+    assert!(story.contains("The processes of s1, s2 and s3 crash;"), "{story}");
+    assert!(story.contains("The process of r1, the master, crashes;"), "{story}");
 }
 
 #[test]

@@ -66,7 +66,7 @@ fn weak_quorum_settings_do_not_excuse_a_mutant() {
         ("config.reads=plain", "own-counter"),
     ] {
         let words = format!("quorum-chaos --set {settings} --mutant {mutant} {ONLY_LIMITS}");
-        assert_result(&folder, &words, 1, "`linearizability` was violated");
+        assert_result(&folder, &words, 1, "✕ violated linearizability");
     }
 }
 
@@ -94,7 +94,7 @@ fn small_quorums_excuse_a_stale_get_only_if_it_has_missed_the_put() {
         json!([write("10ms", "c1", "x", 1), write("50ms", "c2", "x", 2), read("100ms", "c1", "x")]);
     let folder = story("dynamo", &config, &nodes, &steps);
     assert_result(&folder, "s.json", 0, "held no-stale-reads");
-    assert_result(&folder, "s.json --mutant drop-siblings", 1, "`no-stale-reads` was violated");
+    assert_result(&folder, "s.json --mutant drop-siblings", 1, "✕ violated no-stale-reads");
 }
 
 #[test]
@@ -142,7 +142,7 @@ fn a_primary_must_reach_a_majority_for_a_write_and_all_servers_after_recovery() 
         [("count-late-acks", "durability"), ("write-to-majority-only", "servers-rejoin")]
     {
         let words = format!("quorum-primary-chaos --mutant {mutant}");
-        assert_result(&folder, &words, 1, &format!("`{invariant}` was violated"));
+        assert_result(&folder, &words, 1, &format!("✕ violated {invariant}"));
     }
 }
 
@@ -166,10 +166,10 @@ fn a_write_off_excuses_the_keys_that_it_loses() {
         read("300ms", "c1", "k3"),
         admin("900ms", "meta", &json!({"remove": ["n2"]}))
     ]));
-    assert_result(&folder, "s.json", 0, "violated linearizability");
+    assert_result(&folder, "s.json", 0, "! known limit linearizability");
     assert_result(&folder, "s.json", 0, "known limit: a key is lost");
     let words = "s.json --set config.copy_time=20ms --mutant commit-map-early";
-    assert_result(&folder, words, 1, "`keys-at-owners` was violated");
+    assert_result(&folder, words, 1, "✕ violated keys-at-owners");
 }
 
 #[test]
@@ -182,7 +182,7 @@ fn a_write_off_does_not_excuse_the_history_of_other_keys() {
         admin("110ms", "meta", &json!({"write-off": ["n1"]})),
         read("300ms", "c1", "k1")
     ]));
-    assert_result(&folder, "s.json", 1, "`linearizability` was violated");
+    assert_result(&folder, "s.json", 1, "✕ violated linearizability");
 }
 
 #[test]
@@ -209,8 +209,8 @@ fn a_digest_shows_an_update_that_was_dropped_without_a_fact() {
 fn random_settings_leave_the_time_that_liveness_needs() {
     let folder = Folder::new("verdicts-recovery");
     for scenario in ["quorum-chaos", "quorum-primary-chaos", "shard-chord-chaos", "gossip-chaos"] {
-        let (code, out, _) =
-            folder.texts(&format!("sweep {scenario} --randomize --seeds 0..6 --no-files"));
+        let words = format!("sweep {scenario} --randomize --seeds 0..6 --no-files --detail full");
+        let (code, out, _) = folder.texts(&words);
         assert!(code == 0 && !out.contains("suspended"), "{out}");
     }
 }

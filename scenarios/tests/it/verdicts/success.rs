@@ -25,7 +25,7 @@ fn contended(file: &mut Value) {
 #[test]
 fn transactions_that_abort_on_a_leaked_lock_do_not_excuse_each_other() {
     let folder = folder_with("txn2-chaos", contended);
-    assert_result(&folder, "sweep s.json --seeds 5", 0, "as expected");
+    assert_result(&folder, "sweep s.json --seeds 5", 0, "✓ passed");
     let words = "sweep s.json --seeds 5 --mutant keeps-locks-after-abort";
     assert_result(&folder, words, 1, "`operations-succeed` was violated");
 }
@@ -71,5 +71,5 @@ fn a_write_in_the_step_of_a_crash_hides_no_earlier_one() {
         file["chaos"]["lasts"] = json!({"min": "10ms", "max": "250ms"});
         file["expect"] = json!({"holds": ["acknowledged-writes-survive"]});
     });
-    assert_result(&folder, "sweep s.json --seeds 200", 0, "as expected");
+    assert_result(&folder, "sweep s.json --seeds 200", 0, "✓ passed");
 }

@@ -154,10 +154,10 @@ fn paused_client(config: &Value) -> Value {
 #[test]
 fn a_story_names_the_bound_of_a_session_timeout() {
     for (config, part) in [
-        (json!({"session_timeout": "100s"}), "after 40000 ms (the maximum of 20 ticks), not"),
-        (json!({"session_timeout": "1s"}), "after 4000 ms (the minimum of 2 ticks), not"),
-        (json!({"max_session_timeout": "6s"}), "after 6000 ms (max_session_timeout), not"),
-        (json!({"min_session_timeout": "30s"}), "after 30000 ms (min_session_timeout), not"),
+        (json!({"session_timeout": "100s"}), "after 40 s (the maximum of 20 ticks), not"),
+        (json!({"session_timeout": "1s"}), "after 4 s (the minimum of 2 ticks), not"),
+        (json!({"max_session_timeout": "6s"}), "after 6 s (max_session_timeout), not"),
+        (json!({"min_session_timeout": "30s"}), "after 30 s (min_session_timeout), not"),
     ] {
         assert_result(&folder(&paused_client(&config)), "s.json", 0, part);
     }
@@ -166,7 +166,7 @@ fn a_story_names_the_bound_of_a_session_timeout() {
 #[test]
 fn a_story_names_the_bound_of_a_session_that_does_not_expire() {
     let scenario = late_clients(&json!({}), &json!({"session_timeout": "1s"}), &[]);
-    assert_result(&folder(&scenario), "s.json", 0, "of 4000 ms (the minimum of 2 ticks), not");
+    assert_result(&folder(&scenario), "s.json", 0, "of 4 s (the minimum of 2 ticks), not");
 }
 
 #[test]

@@ -377,7 +377,7 @@ pub enum Meaning {
     #[doc(hidden)]
     Script {
         /// Those of its protocol.
-        stories: &'static [crate::UsualStory],
+        stories: &'static [crate::protocol::UsualStory],
         /// The events of the scenario's `figure` that have occurred; `None` without a `figure`.
         chosen: Option<Vec<EventId>>,
     },

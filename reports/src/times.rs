@@ -26,7 +26,7 @@ pub(crate) fn among(length: Duration, all: &[Duration]) -> String {
 }
 
 /// Rounds the times in the message of a violation, which a protocol has written in milliseconds.
-pub(crate) fn spoken(text: &str) -> String {
+pub fn spoken(text: &str) -> String {
     let pieces: Vec<&str> = text.split_inclusive(UNIT).collect();
     let lengths: Vec<Duration> = pieces.iter().filter_map(|it| Some(final_time(it)?.1)).collect();
     let respelled = pieces.iter().map(|piece| match final_time(piece) {
@@ -38,7 +38,9 @@ pub(crate) fn spoken(text: &str) -> String {
         }
         None => (*piece).to_owned(),
     });
-    respelled.collect()
+    let respelled: String = respelled.collect();
+    // A translation can have the unit in its template.
+    if crate::lang::can_shorten(text, &respelled) { respelled } else { text.to_owned() }
 }
 
 /// The time with which a text ends, and what precedes it. The end of a range is left alone.
