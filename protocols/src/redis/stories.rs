@@ -24,6 +24,6 @@ const CLUSTER_FAILOVER: UsualStory = UsualStory::reaction(&[
     Event::fact("election-won").after(&["AuthAck"]),
 ]);
 
-pub(super) const REPLICATION: &[UsualStory] = &[LINK_TIMEOUT, FULL_SYNC, PARTIAL_SYNC];
-pub(super) const SENTINEL: &[UsualStory] = &[SENTINEL_FAILOVER, FULL_SYNC];
-pub(super) const CLUSTER: &[UsualStory] = &[CLUSTER_FAILOVER, FULL_SYNC];
+pub(super) const REPLICATION: &[UsualStory] = &[FULL_SYNC, LINK_TIMEOUT, PARTIAL_SYNC];
+pub(super) const SENTINEL: &[UsualStory] = &[SENTINEL_FAILOVER, FULL_SYNC, PARTIAL_SYNC];
+pub(super) const CLUSTER: &[UsualStory] = &[CLUSTER_FAILOVER, FULL_SYNC, PARTIAL_SYNC];

@@ -162,7 +162,7 @@ pub enum Fact {
         caption = Some(if *is_earlier {
             caption!("{node} expires an earlier session of {client}, not its current one.", client)
         } else {
-            caption!("{node} expires the session of {client}.", client)
+            caption!("{node} decides to expire the session of {client}.", client)
         }),
         topics = SESSIONS
     )]

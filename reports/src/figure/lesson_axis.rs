@@ -50,16 +50,25 @@ fn best(run: &Run<'_>, chosen: &Chosen, edges: (Px, Px)) -> Axis {
     }
     let rooms = moments::rooms(scene, chosen);
     let usual = Axis::new(moments::moments(scene, story, chosen), edges, &rooms, BREAKS_MAX);
-    let Some(delay) = pace.usual().filter(|delay| usual.width(*delay) < MESSAGE_WIDE) else {
+    // A short script has too few messages for a median.
+    let drawn = || chosen.messages.iter().map(|index| &scene.messages[*index]);
+    let delays = drawn().filter_map(|it| Some(it.fate.at()?.since(it.sent_at).as_nanos()));
+    let delay = pace.usual().or_else(|| scene.script.and(delays.filter(|it| *it > 0).min()));
+    let Some(delay) = delay.filter(|delay| usual.width(*delay) < MESSAGE_WIDE) else {
         return usual;
     };
     let mut times = moments::of_events(scene, story, chosen);
     times.extend([chosen.from, chosen.to]);
-    if scene.script.is_some()
-        && !chosen.messages.is_empty()
-        && let Some(axis) = Axis::of_exchanges(times.clone(), edges, &rooms, delay)
-    {
-        return axis;
+    if scene.script.is_some() && !chosen.messages.is_empty() {
+        // If the events are too many for a stretch each, the others lie within the waits.
+        let of_messages = drawn().flat_map(|it| [Some(it.sent_at), it.fate.at()]).flatten();
+        let of_messages =
+            of_messages.filter(|at| chosen.shows(*at)).chain([chosen.from, chosen.to]);
+        let axis = Axis::of_exchanges(times.clone(), edges, &rooms, delay)
+            .or_else(|| Axis::of_exchanges(of_messages.collect(), edges, &rooms, delay));
+        if let Some(axis) = axis {
+            return axis;
+        }
     }
     let tight = Axis::new(times, edges, &rooms, BREAKS_MANY);
     if tight.width(delay) > 2 * usual.width(delay).max(20) { tight } else { usual }

@@ -106,6 +106,7 @@ fn tell(report: &Report, outage: &Outage) -> String {
     // One error says nothing about how long the system was unavailable.
     let operations = report.outcome.history.operations.iter();
     let own = operations.filter(|operation| operation.client == outage.client);
+    let has_later = own.clone().any(|operation| operation.invoked_at > outage.time.end);
     let tries = own.filter(|operation| outage.time.contains(&operation.invoked_at)).count();
     let error = outage.error.map(|error| format!(": {error}")).unwrap_or_default();
     if tries == 1 && outage.length() < PROMPT {
@@ -114,6 +115,7 @@ fn tell(report: &Report, outage: &Outage) -> String {
     let until = match (outage.has_ended, outage.time.end >= report.trace.end) {
         (true, _) => "",
         (false, true) => " until the end",
+        (false, false) if has_later => "",
         (false, false) => " until its last attempt",
     };
     format!("{client} is not served for {length}, from {from}{until}{error}")

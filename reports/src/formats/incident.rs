@@ -255,9 +255,9 @@ fn further_replies(report: &Report, story: &Story) -> Vec<Line> {
 /// New leaders, and then the most important other events of servers.
 fn further_events(report: &Report, story: &Story, room: usize) -> Vec<Line> {
     let mut further = story.further(report);
-    // The outages tell which operations got no result.
+    // The outages tell which operations of a workload got no result.
     let is_client = |node| report.trace.node_list.node_spec(node).is_client;
-    further.retain(|step| !step.node.is_some_and(is_client));
+    further.retain(|step| report.script().is_some() || !step.node.is_some_and(is_client));
     let is_at =
         |step: &StoryStep, event: &TraceEvent| (step.at, step.node) == (event.at, event.node);
     let mut lines = Vec::new();

@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{Duration, EventKind, Instant, Meaning, NodeId, Outage, TraceEvent};
+use sim_engine::{
+    Duration, EventKind, FaultView, Instant, Meaning, NodeId, NodePart, Outage, TraceEvent,
+};
 
 use super::{Scene, words};
 
@@ -16,7 +18,7 @@ pub(super) fn sentence(scene: &Scene<'_>) -> String {
     let mut sentences = lasting_harm(scene);
     sentences.truncate(1);
     if sentences.is_empty() {
-        let clauses: Vec<String> = leaders(scene).into_iter().chain([servers(scene)]).collect();
+        let clauses: Vec<String> = leaders(scene).into_iter().chain(faults(scene)).collect();
         sentences.push(format!("At the end: {}.", clauses.join("; ")));
     }
     sentences.extend(clients(scene));
@@ -27,7 +29,7 @@ fn listed(scene: &Scene<'_>, nodes: &[NodeId]) -> String {
     words::and_list(&words::names(&scene.trace.node_list, nodes))
 }
 
-/// `None` for a system without leaders, or with many.
+/// `None` for a system without leaders, or with many, and for a leader that is paused.
 fn leaders(scene: &Scene<'_>) -> Option<String> {
     let trace = scene.trace;
     // Among servers of several kinds and without epochs, a role is the state of a transaction.
@@ -40,7 +42,13 @@ fn leaders(scene: &Scene<'_>) -> Option<String> {
     let last_states = running.filter_map(|node| scene.states.iter().rfind(|it| it.node == node));
     let leading: Vec<_> = last_states.filter(|state| state.standing.leads).collect();
     let nodes: Vec<NodeId> = leading.iter().map(|state| state.node).collect();
-    if nodes.len() > NAMED_MAX || leading.iter().any(|state| state.standing.role != role) {
+    let is_paused = scene.conditions.iter().filter(|fault| fault.to.is_none()).any(|fault| {
+        matches!(fault.view, FaultView::Node { node, part: NodePart::Pause, .. } if nodes.contains(node))
+    });
+    if is_paused
+        || nodes.len() > NAMED_MAX
+        || leading.iter().any(|state| state.standing.role != role)
+    {
         return None;
     }
     let names = listed(scene, &nodes);
@@ -51,18 +59,19 @@ fn leaders(scene: &Scene<'_>) -> Option<String> {
     })
 }
 
-fn servers(scene: &Scene<'_>) -> String {
+fn faults(scene: &Scene<'_>) -> Vec<String> {
+    let lasting = scene.conditions.iter().find(|fault| fault.to.is_none());
+    let lasting =
+        lasting.map(|it| format!("the fault from {} still lasts", words::moment(it.from)));
     let ids = scene.trace.node_list.ids();
     let down: Vec<NodeId> = ids.filter(|id| scene.is_down(*id, scene.trace.end)).collect();
-    match down.len() {
-        0 => match scene.conditions.iter().find(|fault| fault.to.is_none()) {
-            Some(fault) => format!("the fault from {} still lasts", words::moment(fault.from)),
-            None => "all nodes are up".to_owned(),
-        },
+    let of_nodes = match down.len() {
+        0 => return vec![lasting.unwrap_or_else(|| "all nodes are up".to_owned())],
         1 => format!("{} is down", listed(scene, &down)),
         2..=NAMED_MAX => format!("{} are down", listed(scene, &down)),
         count => format!("{count} nodes are down"),
-    }
+    };
+    std::iter::once(of_nodes).chain(lasting).collect()
 }
 
 /// An outage that lasts, or else the longest one.
@@ -80,6 +89,11 @@ fn clients(scene: &Scene<'_>) -> Option<String> {
     let outage = outages.max_by_key(|outage| (!outage.has_ended, outage.length()))?;
     let client = words::name(&scene.trace.node_list, outage.client);
     if !outage.has_ended {
+        // Operations of another kind can succeed, while this one is not tried again.
+        let last = scene.ops.iter().rfind(|op| op.client == outage.client && op.end.is_some());
+        if last.is_some_and(|op| op.from > outage.time.end) {
+            return None;
+        }
         let since = words::moment(outage.time.start);
         return Some(format!("The outage of {client} since {since} has not ended."));
     }

@@ -31,7 +31,7 @@ impl Shared {
 /// Replaces each group by its first caption, so that the limit of steps hides none of its nodes.
 pub(super) fn merge(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
     let faults = drafts.iter().filter(|draft| draft.sign.is_some()).count();
-    let is_crowded = faults > FAULTS_MAX && !scene.lesson.is_declared();
+    let is_crowded = scene.script.is_some() || (faults > FAULTS_MAX && !scene.lesson.is_declared());
     let mut index = 0;
     while let Some(next) = drafts[index..].iter().position(|draft| draft.shared.is_some()) {
         index += next;

@@ -207,6 +207,12 @@ impl Story {
         let outside = total - drafts.len();
         prefer_scenario(scene, &mut drafts);
         merge_violations(scene, &mut drafts);
+        if scene.script.is_some() {
+            // The footer lists the invariants that the same event violates, too.
+            drafts.dedup_by(|later, first| {
+                later.at == first.at && [later.kind, first.kind] == [Kind::Violation; 2]
+            });
+        }
         groups::merge(scene, &mut drafts);
         merge_simultaneous(&mut drafts);
         devalue_repeats(scene, &mut drafts, limit.is_none());

@@ -25,7 +25,12 @@ pub(crate) fn steps<'a>(scene: &Scene<'a>) -> Vec<&'a TraceEvent> {
         // A mark without a caption only waits for something.
         let is_silent = |step: &TraceEvent| matches!(step.what, EventKind::Step { say: None, .. });
         let actions = all.filter(|step| !(did(step, Action::<()>::Mark.kind()) && is_silent(step)));
-        return actions.take(2 * STEPS_MAX).collect();
+        let mut actions: Vec<&TraceEvent> = actions.collect();
+        // A long script begins with its cause, and ends with its checks.
+        if actions.len() > 2 * STEPS_MAX {
+            actions.drain(STEPS_MAX..actions.len() - STEPS_MAX);
+        }
+        return actions;
     }
     let all: Vec<&TraceEvent> = all.take(STEPS_MAX + 1).collect();
     if all.len() > STEPS_MAX { Vec::new() } else { all }
@@ -43,11 +48,18 @@ pub(super) fn begin(scene: &Scene<'_>) -> Instant {
 /// The indices of the operations that those steps begin.
 pub(crate) fn ops(scene: &Scene<'_>) -> Vec<usize> {
     let mut ops = Vec::new();
-    for step in steps(scene).into_iter().filter(|step| did(step, "client")) {
-        // A client that is busy begins the operation later.
-        let is_own = |index: &usize| scene.ops[*index].from >= step.at && !ops.contains(index);
-        let own = (0..scene.ops.len()).find(is_own);
-        ops.extend(own);
+    for step in steps(scene) {
+        for meaning in scene.trace.meanings(step) {
+            let Meaning::Invokes { clients, operation } = meaning else { continue };
+            // A client that is busy begins the operation later.
+            let is_own = |index: &usize| {
+                let op = &scene.ops[*index];
+                let is_it = clients.contains(&op.client) && op.operation == operation;
+                is_it && op.from >= step.at && !ops.contains(index)
+            };
+            let own = (0..scene.ops.len()).find(is_own);
+            ops.extend(own);
+        }
     }
     ops
 }

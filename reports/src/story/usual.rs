@@ -13,6 +13,8 @@ use crate::sort::Sort;
 pub(crate) struct Occurrence<'a> {
     pub(crate) fact: &'a TraceEvent,
     pub(super) is_of_operation: bool,
+    /// True for a reaction beside the most important one of the protocol.
+    pub(super) is_aside: bool,
     /// True if the story has got no further.
     pub(super) is_last: bool,
     /// True if the story has got as far after an earlier step, both before the first fault or both
@@ -26,6 +28,10 @@ pub(crate) struct Occurrence<'a> {
 pub(crate) fn occurrences<'a>(scene: &Scene<'a>) -> Vec<Occurrence<'a>> {
     let mut all: Vec<Occurrence<'a>> = Vec::new();
     for story in scene.script.iter().flat_map(|script| script.stories) {
+        let main =
+            scene.script.and_then(|script| script.stories.first()).filter(|it| !it.is_of_operation);
+        let has_main =
+            all.iter().any(|it| main.is_some_and(|main| main.events.contains(it.declared)));
         for period in periods(scene, story) {
             let found = first_in(scene, story, &period);
             let Some(&(last, reached)) = found.last() else { continue };
@@ -44,6 +50,7 @@ pub(crate) fn occurrences<'a>(scene: &Scene<'a>) -> Vec<Occurrence<'a>> {
             all.extend(found.into_iter().map(|(fact, declared)| Occurrence {
                 fact,
                 is_of_operation: story.is_of_operation,
+                is_aside: has_main && !story.is_of_operation,
                 is_last: fact.id == last.id,
                 is_repeated,
                 declared,

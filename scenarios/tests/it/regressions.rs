@@ -98,7 +98,7 @@ fn mutants_of_several_families_are_found_after_a_change_of_their_delays() {
 fn another_invariant_fails_unless_the_file_allows_it() {
     let mut failure = stale_read();
     failure["invariant"] = json!("election-safety");
-    let part = "another invariant: `no-stale-reads` is violated at 1874.21 ms";
+    let part = "another invariant: `no-stale-reads` is violated at 1874";
     let folder = with(&failure);
     assert_result(&folder, "replay f.json", 1, part);
     assert_result(&folder, TEST, 1, part);

@@ -6,12 +6,11 @@ pub(crate) mod node;
 mod random;
 mod recorded;
 mod spelling;
-mod story;
 
+pub use node::{StoryEvent, UsualStory};
 pub use random::{Exemption, SURVIVED, Setting, Strict};
 pub use recorded::{EdgeBy, Recorded, RecordedEdge, RecordedNode, RecordedOption, Replay, Scale};
 pub use spelling::{Spelling, Spellings, Unit};
-pub use story::{StoryEvent, UsualStory};
 
 use crate::conditions::{DiskSpec, Link};
 use crate::id::NodeId;
@@ -69,7 +68,7 @@ pub trait Protocol {
     const SURVIVES: &'static [&'static str] = SURVIVED;
     /// The conditions under which it promises everything. Without any, no seed is strict.
     const STRICT: &'static [Strict] = &[];
-    /// What the figure of a script tells after each step. The weights of their facts do not count.
+    /// What the figure of a script tells after each step, the most important reaction first.
     const STORIES: &'static [UsualStory] = &[];
 
     /// Creates the invariants for a run.

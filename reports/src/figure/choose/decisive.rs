@@ -9,7 +9,7 @@ use super::pick::is_open;
 use super::rounds::moments_of;
 use crate::sort::Sort;
 use crate::story::lesson::Decisive;
-use crate::story::{Op, Scene, Story, Window, script, usual, words};
+use crate::story::{Fate, Op, Scene, Sign, Story, Window, script, usual, words};
 
 /// The indices of the decisive messages.
 pub(super) fn messages(scene: &Scene<'_>, story: &Story) -> Vec<usize> {
@@ -39,6 +39,15 @@ fn of_script(scene: &Scene<'_>, story: &Story) -> Vec<usize> {
         chosen.filter_map(|event| Decisive { event, caption: None, label: None }.message());
     let mut all: Vec<usize> =
         chosen.filter_map(|id| scene.messages.iter().position(|it| it.id == id)).collect();
+    // The first message that a told fault of the network stops, unless it is routine.
+    for fault in story.steps.iter().filter(|step| step.fault == Some(Sign::Split)) {
+        let next = story.steps.iter().find(|step| step.at > fault.at).map_or(fault.at, |it| it.at);
+        all.extend(scene.messages.iter().position(|message| {
+            let is_lost =
+                matches!(message.fate, Fate::Lost { at, .. } if fault.at <= at && at < next);
+            is_lost && !message.routine && !scene.is_client(message.from)
+        }));
+    }
     let occurrences = usual::occurrences(scene);
     let mut steps: Vec<_> = story.steps.iter().collect();
     steps.order_by(|step| -step.score);

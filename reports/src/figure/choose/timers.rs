@@ -12,7 +12,7 @@ use crate::story::{Fired, Scene, Story};
 pub(super) fn timers_of(scene: &Scene<'_>, story: &Story) -> Vec<usize> {
     const TIMERS_MAX: usize = 3;
     let causes = |most: usize| -> BTreeSet<EventId> {
-        let steps = story.steps.iter();
+        let steps = story.steps.iter().filter(|step| !step.is_ending());
         let causes =
             steps.flat_map(|step| pick::causes_of(scene, step.event).into_iter().take(most));
         causes.map(|(id, _)| id).into_set()

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{
-    Cell, CrashCause, Duration, EventKind, Instant, NodeId, NodeView, Row, TraceEvent,
+    Cell, CrashCause, Duration, EventKind, Instant, NodeId, NodeView, RoleClass, Row, TraceEvent,
 };
 
 use super::statement::sentence;
@@ -12,7 +12,7 @@ use super::{owners, rows};
 use crate::figure::choose::Chosen;
 use crate::sort::IntoSet;
 use crate::story::holdings::Holding;
-use crate::story::{Scene, sides, words};
+use crate::story::{Scene, StateSpan, sides, words};
 
 /// A log entry: index, value, epoch.
 pub(crate) type Entry = (u64, String, u64);
@@ -79,8 +79,14 @@ pub(crate) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
     let needs_difference = scene.script.is_some() && chosen.detail == crate::preset::Detail::Lesson;
     if rows::is_by_rows(scene) {
         let shots = owners::take(scene, chosen).unwrap_or_else(|| rows::take(scene, chosen));
-        // A single table of values only repeats the last caption.
-        return if needs_difference && shots.len() == 1 { Vec::new() } else { shots };
+        // A single table only repeats the last caption. Observers have other columns than servers.
+        let is_observer = |state: &StateSpan| state.standing.class == RoleClass::Observer;
+        let is_sparse = scene.states.iter().any(is_observer);
+        return if needs_difference && (shots.len() == 1 || is_sparse) {
+            Vec::new()
+        } else {
+            shots
+        };
     }
     let fault = scene.first_fault().filter(|at| *at < chosen.to);
     let mut shots = Vec::new();

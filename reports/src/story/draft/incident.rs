@@ -22,8 +22,8 @@ const CHOSEN: i32 = 96;
 const REACTION: i32 = 94;
 const RESULT: i32 = 93;
 const FAULT_END: i32 = 92;
-const UNUSUAL_MAX: i32 = 91;
-const PART_OF_REACTION: i32 = 88;
+const PART_OF_REACTION: i32 = 91;
+const UNUSUAL_MAX: i32 = 90;
 const OPERATION: i32 = 80;
 const PART_OF_OPERATION: i32 = 70;
 /// An operation of a workload that fails. The outage says as much.
@@ -83,7 +83,11 @@ impl<'a> Drafts<'_, 'a> {
     /// Tells a fault of several nodes once, and counts its repetitions.
     fn join_equal_faults(&mut self) {
         let node_list = &self.scene.trace.node_list;
-        let is_fault = |draft: &Draft| matches!(draft.kind, Kind::Fault | Kind::FaultEnd);
+        let is_fault = |draft: &Draft| match draft.kind {
+            Kind::Fault | Kind::FaultEnd => true,
+            Kind::Restart => draft.shared.is_none(),
+            _ => false,
+        };
         let mut faults: Vec<Draft> = self.list.extract_if(.., |it| is_fault(it)).collect();
         while !faults.is_empty() {
             let mut first = faults.remove(0);
@@ -163,7 +167,7 @@ impl<'a> Drafts<'_, 'a> {
                 ("{node} gets {reply} for {operation}, although {write} has succeeded.", STEP)
             }
             None if *reply == Reply::Done => {
-                ("{node} is told that {operation} has succeeded.", RESULT - 6)
+                ("{node} is told that {operation} has succeeded.", RESULT - 2)
             }
             None => ("{node} gets {reply} for {operation}.", RESULT),
         };
@@ -219,13 +223,14 @@ fn rank(draft: &mut Draft, scene: &Scene<'_>, script: Script<'_>, occurrences: &
             (true, false) => PART_OF_OPERATION,
         };
         let is_preparation = scene.first_fault().is_some_and(|fault| draft.at < fault);
-        let is_minor = usual.is_repeated || (is_preparation && !usual.is_of_operation);
+        let is_minor =
+            usual.is_repeated || usual.is_aside || (is_preparation && !usual.is_of_operation);
         let repetitions = i32::from(is_minor) * if usual.is_last { 1 } else { 2 };
         draft.score = first - repetitions * REPETITION;
         draft.repeat_cost = 0;
     } else if declared.any(|event| event.fact == name) {
         // It can be a further election, or only an echo of the one that is told.
-        draft.score = if draft.score >= PART_OF_REACTION { UNUSUAL_MIN } else { 0 };
+        draft.score = if draft.score > OPERATION { UNUSUAL_MIN } else { 0 };
     } else if draft.score < UNUSUAL_MIN && !script.stories.is_empty() {
         draft.score = 0;
     } else {

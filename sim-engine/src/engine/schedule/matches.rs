@@ -81,6 +81,12 @@ impl<N: Node> Simulation<N> {
 
     /// A command causes no event at its nodes, so only its step can name it.
     pub(super) fn meanings_of_action(&self, action: &Action<N::Admin>) -> Vec<Meaning> {
+        if let Action::Client { client, operation } = action {
+            return vec![Meaning::Invokes {
+                clients: self.find(client, &[]),
+                operation: *operation,
+            }];
+        }
         let Action::Admin { nodes, command } = action else { return Vec::new() };
         vec![Meaning::Commands { nodes: self.up_nodes(nodes), command: command.to_string() }]
     }

@@ -377,7 +377,7 @@ pub enum Meaning {
     #[doc(hidden)]
     Script {
         /// Those of its protocol.
-        stories: &'static [crate::protocol::UsualStory],
+        stories: &'static [super::UsualStory],
         /// The events of the scenario's `figure` that have occurred; `None` without a `figure`.
         chosen: Option<Vec<EventId>>,
     },
@@ -417,6 +417,14 @@ pub enum Meaning {
         nodes: Vec<NodeId>,
         /// The command, as it is typed.
         command: String,
+    },
+    /// Step: clients are to begin an operation.
+    #[doc(hidden)]
+    Invokes {
+        /// The clients.
+        clients: Vec<NodeId>,
+        /// The operation.
+        operation: super::Operation,
     },
     /// Fact: the reply to a command of an administrator, which `expect.replies` can state.
     Replies {

@@ -18,6 +18,7 @@ mod never;
 mod node_list;
 mod operation;
 mod outage;
+mod story;
 mod topics;
 mod view;
 mod wait;
@@ -47,6 +48,7 @@ pub(crate) use node_list::{Omitted, RunNotes, TimerLimit};
 pub use operation::{ClientCommand, Ending, Key, Operation, Reply};
 pub(crate) use outage::CLIENT_CRASHED;
 pub use outage::Outage;
+pub use story::{StoryEvent, UsualStory};
 pub use topics::Topics;
 pub use view::{
     Caption, Cell, Detail, FactView, Lexicon, Mark, NodeView, RoleClass, Row, Standing, Tone,
