@@ -12,7 +12,7 @@ use crate::sort::Sort;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Occurrence<'a> {
     pub(crate) fact: &'a TraceEvent,
-    pub(super) is_of_operation: bool,
+    pub(super) story: &'static UsualStory,
     /// True for a reaction beside the most important one of the protocol.
     pub(super) is_aside: bool,
     /// True if the story has got no further.
@@ -49,7 +49,7 @@ pub(crate) fn occurrences<'a>(scene: &Scene<'a>) -> Vec<Occurrence<'a>> {
             }
             all.extend(found.into_iter().map(|(fact, declared)| Occurrence {
                 fact,
-                is_of_operation: story.is_of_operation,
+                story,
                 is_aside: has_main && !story.is_of_operation,
                 is_last: fact.id == last.id,
                 is_repeated,
@@ -139,8 +139,19 @@ impl Occurrence<'_> {
                 );
             }
         }
-        found
+        last_of_each_round(scene, &found)
     }
+}
+
+/// A disk that has stalled releases many rounds at once, which would be drawn over each other.
+fn last_of_each_round(scene: &Scene<'_>, indices: &[usize]) -> Vec<usize> {
+    let round = |index: usize| {
+        let message = &scene.messages[index];
+        (message.from, message.to, message.kind, message.sent_at)
+    };
+    let is_last =
+        |index: usize| !indices.iter().any(|it| *it > index && round(*it) == round(index));
+    indices.iter().copied().filter(|index| is_last(*index)).collect()
 }
 
 /// The messages of a kind with their indices, or else those whose label begins with this name.

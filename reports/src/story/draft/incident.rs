@@ -174,8 +174,9 @@ impl<'a> Drafts<'_, 'a> {
         let caption = Caption { template, values };
         let sentence = Sentence::of_caption(&caption, op.client, &scene.trace.node_list);
         // The caption of a commit has room for the reply that follows from it.
-        let own =
-            occurrences.iter().find(|it| it.is_of_operation && it.is_last && it.since == op.from);
+        let own = occurrences
+            .iter()
+            .find(|it| it.story.is_of_operation && it.is_last && it.since == op.from);
         let is_alone = scene.ops.iter().all(|other| {
             other.invoked == op.invoked
                 || other.from > event.at
@@ -210,13 +211,13 @@ fn rank(draft: &mut Draft, scene: &Scene<'_>, script: Script<'_>, occurrences: &
     // With another seed, a lesson can have chosen the echo at another node.
     let is_echo = occurrences.iter().any(|it| {
         let is_alike = matches!(&it.fact.what, EventKind::Fact(fact) if fact.name == name);
-        is_alike && !it.is_of_operation && !script.chosen.contains(&it.fact.id)
+        is_alike && !it.story.is_of_operation && !script.chosen.contains(&it.fact.id)
     });
     if script.chosen.contains(&draft.event) && !is_echo {
         draft.score = CHOSEN;
         draft.repeat_cost = 2;
     } else if let Some(usual) = occurrences.iter().find(|it| it.fact.id == draft.event) {
-        let first = match (usual.is_of_operation, usual.is_last) {
+        let first = match (usual.story.is_of_operation, usual.is_last) {
             (false, true) => REACTION,
             (false, false) => PART_OF_REACTION,
             (true, true) => OPERATION,
@@ -224,7 +225,7 @@ fn rank(draft: &mut Draft, scene: &Scene<'_>, script: Script<'_>, occurrences: &
         };
         let is_preparation = scene.first_fault().is_some_and(|fault| draft.at < fault);
         let is_minor =
-            usual.is_repeated || usual.is_aside || (is_preparation && !usual.is_of_operation);
+            usual.is_repeated || usual.is_aside || (is_preparation && !usual.story.is_of_operation);
         let repetitions = i32::from(is_minor) * if usual.is_last { 1 } else { 2 };
         draft.score = first - repetitions * REPETITION;
         draft.repeat_cost = 0;
