@@ -42,8 +42,10 @@ fn leaders(scene: &Scene<'_>) -> Option<String> {
     let last_states = running.filter_map(|node| scene.states.iter().rfind(|it| it.node == node));
     let leading: Vec<_> = last_states.filter(|state| state.standing.leads).collect();
     let nodes: Vec<NodeId> = leading.iter().map(|state| state.node).collect();
-    let is_paused = scene.conditions.iter().filter(|fault| fault.to.is_none()).any(|fault| {
-        matches!(fault.view, FaultView::Node { node, part: NodePart::Pause, .. } if nodes.contains(node))
+    let mut lasting = scene.conditions.iter().filter(|fault| fault.to.is_none());
+    let is_paused = lasting.any(|fault| match fault.view {
+        FaultView::Node { node, part: NodePart::Pause, .. } => nodes.contains(node),
+        _ => false,
     });
     if is_paused
         || nodes.len() > NAMED_MAX
