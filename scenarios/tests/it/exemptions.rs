@@ -155,6 +155,17 @@ fn an_overruled_promotion_is_no_excuse_once_a_replica_may_be_promoted() {
 }
 
 #[test]
+fn a_missing_sentinel_is_no_excuse_if_the_recovery_has_not_taken_the_quorum() {
+    let folder = Folder::new("exemptions-quorum");
+    let mut run = read("tests/testdata/regressions/sentinel-master-moves-without-quorum.json");
+    run["expect"] = json!({"exemptions": true});
+    folder.file("s.json", &run.to_string());
+    assert_result(&folder, "s.json", 0, "! known limit failed-master-replaced");
+    let words = "s.json --set config.sentinel.quorum=4";
+    assert_result(&folder, words, 1, "✕ violated failed-master-replaced");
+}
+
+#[test]
 fn a_known_limit_does_not_hide_a_later_bug() {
     let folder = Folder::new("exemptions-later");
     let mut run = finding("zookeeper-two-holders");

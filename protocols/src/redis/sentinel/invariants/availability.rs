@@ -32,6 +32,9 @@ const PATIENCE: Duration = Duration::secs(4);
 const MOVED: &str = "a master with a new address stays down if no replica may be promoted (Redis, \
                      sentinel.c, sentinelSelectSlave)";
 
+const MOVED_WITHOUT_QUORUM: &str = "a master with a new address stays down while fewer Sentinels \
+                                    than the quorum take part (Redis documentation, Sentinel)";
+
 const BACKLOG: &str = "a Sentinel with 100 commands without a reply sends no ping, and so misses \
                        a failure (Redis, sentinel.c, sentinelSendPeriodicCommands)";
 
@@ -79,6 +82,14 @@ impl FailedMasterReplaced {
         // A Sentinel that has never known the old identity has no such excuse.
         let voters = entries.min(sentinel.voters());
         !self.has_reset && (majority(all)..majority(voters)).contains(&running)
+    }
+
+    /// Returns `true` if the Sentinels are a quorum only with those outside the recovery.
+    fn leaves_out_quorum(&self, end: &End<'_, RedisNode>) -> bool {
+        let all = sentinels(end.node_list()).count();
+        let in_core = sentinels(end.node_list()).filter(|id| !self.left_out.contains(id)).count();
+        let quorum = quorum(end.config());
+        in_core < quorum && quorum <= all
     }
 
     /// Returns `true` if the master has been silent, down or loading for longer than a failover
@@ -267,8 +278,12 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         let has_wrong_times = |node| end.machine(node).had_clock_fault(Instant::default());
         let is_proved = || is_hopeless() || current().any(|(node, _)| has_wrong_times(node));
         let address = end.node_list().address(sentinel.master().node);
-        if sentinel.master().link.address != address && exclusions.is_some() && is_proved() {
+        let has_moved = sentinel.master().link.address != address;
+        if has_moved && exclusions.is_some() && is_proved() {
             return Err(violation.exempt_if(true, MOVED));
+        }
+        if has_moved && self.leaves_out_quorum(end) {
+            return Err(violation.exempt_if(true, MOVED_WITHOUT_QUORUM));
         }
         if self.left_out.contains(&sentinel.master().node) && self.lacks_replica && is_proved() {
             return Err(violation.exempt_if(true, TOO_OLD));
