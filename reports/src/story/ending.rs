@@ -62,9 +62,14 @@ fn leaders(scene: &Scene<'_>) -> Option<String> {
 }
 
 fn faults(scene: &Scene<'_>) -> Vec<String> {
-    let lasting = scene.conditions.iter().find(|fault| fault.to.is_none());
-    let lasting =
-        lasting.map(|it| format!("the fault from {} still lasts", words::moment(it.from)));
+    let lasting = scene.conditions.iter().filter(|fault| fault.to.is_none());
+    let mut begins: Vec<_> = lasting.map(|fault| fault.from).collect();
+    begins.dedup();
+    let lasting = match begins[..] {
+        [] => None,
+        [begin] => Some(format!("the fault from {} still lasts", words::moment(begin))),
+        _ => Some("several faults still last".to_owned()),
+    };
     let ids = scene.trace.node_list.ids();
     let down: Vec<NodeId> = ids.filter(|id| scene.is_down(*id, scene.trace.end)).collect();
     let of_nodes = match down.len() {

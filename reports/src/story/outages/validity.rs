@@ -5,12 +5,12 @@
 
 use sim_engine::{Caption, Detail, Duration, Instant, Meaning, NodeId, TraceEvent};
 
-use super::faults::Hindrance;
+use super::faults::{Hindrance, Hop};
 use super::reason::{Kind, Reason};
 use super::walk::Walk;
 use super::{Part, standstill};
 use crate::sort::Sort;
-use crate::story::{Scene, StateSpan, Window, before};
+use crate::story::{Fate, Message, Scene, StateSpan, Window, before};
 
 pub(super) const ALL_DOWN: &str = "{others} and {node} are down";
 const TICK: Duration = Duration::nanos(1);
@@ -25,12 +25,14 @@ pub(super) fn check(walk: &Walk<'_, '_>, part: Part) -> Vec<Part> {
         let reason = if is_true { part.reason.clone() } else { other_reason(walk, span) };
         Part { span, reason: outdated_address(walk, &reason, span).unwrap_or(reason) }
     };
-    pieces(walk, part.span).into_iter().map(checked).collect()
+    pieces(walk, &part).into_iter().map(checked).collect()
 }
 
-fn pieces(walk: &Walk<'_, '_>, span: Window) -> Vec<Window> {
+fn pieces(walk: &Walk<'_, '_>, part: &Part) -> Vec<Window> {
+    let span = part.span;
     let faults = walk.landmarks.hindrances.iter().flat_map(|fault| [fault.from, fault.to]);
     let cuts = faults.chain(new_leaders(walk, span).into_iter().map(|(_, at)| at));
+    let cuts = cuts.chain(end_of_lack(walk, &part.reason));
     let mut cuts: Vec<Instant> = cuts.filter(|at| (span.from..span.to).contains(at)).collect();
     cuts.extend([span.from, span.to]);
     cuts.order();
@@ -58,6 +60,7 @@ fn holds(walk: &Walk<'_, '_>, reason: &Reason, span: Window) -> bool {
             // What follows from a fault, such as a late message, can outlast it.
             named.clone().next().is_none() || named.any(|it| it.overlaps(span.from, span.to))
         }
+        Kind::Blocked if end_of_lack(walk, reason).is_some_and(|end| end <= span.from) => false,
         Kind::Blocked => match &reason.caption {
             Some((node, _)) if reason.subject() == Some(*node) => !is_down(*node),
             Some((_, lack)) => !has_new_owner(walk, reason, lack, span.from),
@@ -73,15 +76,45 @@ fn has_new_owner(walk: &Walk<'_, '_>, reason: &Reason, lack: &Caption, at: Insta
     let named = reason.nodes(&scene.trace.node_list);
     let mut owners = scene.owners(at);
     owners.retain(|node| named.contains(node) && leads(scene, *node, at));
-    let reports = |step: &&TraceEvent| {
-        let mut meanings = scene.trace.meanings(step).iter();
-        meanings.any(|meaning| matches!(meaning, Meaning::Waited(wait) if wait.what == *lack))
-    };
     !owners.is_empty()
-        && scene.events_back_from(at).find(reports).is_some_and(|report| {
-            let since = new_leaders(walk, Window { from: report.at, to: at });
-            since.iter().any(|(node, _)| owners.contains(node))
+        && scene.events_back_from(at).find(|step| reports(scene, step, lack)).is_some_and(
+            |report| {
+                let since = new_leaders(walk, Window { from: report.at, to: at });
+                since.iter().any(|(node, _)| owners.contains(node))
+            },
+        )
+}
+
+fn reports(scene: &Scene<'_>, step: &TraceEvent, lack: &Caption) -> bool {
+    let mut meanings = scene.trace.meanings(step).iter();
+    meanings.any(|meaning| matches!(meaning, Meaning::Waited(wait) if wait.what == *lack))
+}
+
+/// When a node hears from a server that it has missed during the outage, after its last report of a
+/// lack. An outage that ends needs no such limit: the steps that have ended it explain that time.
+fn end_of_lack(walk: &Walk<'_, '_>, reason: &Reason) -> Option<Instant> {
+    if walk.has_ended || reason.kind != Kind::Blocked {
+        return None;
+    }
+    let scene = walk.scene;
+    let (node, lack) = reason.caption.as_ref()?;
+    let mut own = scene.events_back_from(scene.trace.end).filter(|it| it.node == Some(*node));
+    let report = own.find(|step| reports(scene, step, lack))?;
+    let since = walk.rest().from.min(report.at);
+    let was_cut_off = |message: &&Message<'_>| {
+        let hop = Hop { from: *node, to: message.from };
+        walk.landmarks.hindrances.iter().any(|fault| {
+            let has_hindered = fault.stops(hop) && fault.overlaps(since, report.at + TICK);
+            has_hindered && fault.to <= message.sent_at
         })
+    };
+    let later = scene.messages.iter().filter(|it| it.to == *node && it.sent_at > report.at);
+    let of_servers = later.filter(|message| !scene.is_client(message.from));
+    let arrivals = of_servers.filter(was_cut_off).filter_map(|message| match message.fate {
+        Fate::Arrived { at, .. } => Some(at),
+        _ => None,
+    });
+    arrivals.min()
 }
 
 fn leads(scene: &Scene<'_>, node: NodeId, at: Instant) -> bool {

@@ -27,7 +27,7 @@ pub(super) struct Walk<'s, 'a> {
     pub(super) landmarks: &'s Landmarks<'a>,
     pub(super) client: NodeId,
     outage: Window,
-    has_ended: bool,
+    pub(super) has_ended: bool,
     /// The time from here on has its parts, the latest one first.
     now: Instant,
     parts: Vec<Part>,
