@@ -97,7 +97,8 @@ fn end_of_lack(walk: &Walk<'_, '_>, reason: &Reason) -> Option<Instant> {
         return None;
     }
     let scene = walk.scene;
-    let (node, lack) = reason.caption.as_ref()?;
+    // What a shard or a partition lacks does not depend on whom the reporting node reaches.
+    let (node, lack) = reason.caption.as_ref().filter(|it| reason.subject() == Some(it.0))?;
     let mut own = scene.events_back_from(scene.trace.end).filter(|it| it.node == Some(*node));
     let report = own.find(|step| reports(scene, step, lack))?;
     let since = walk.rest().from.min(report.at);
