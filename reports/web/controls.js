@@ -1,7 +1,7 @@
 // Buttons and keys.
 
 /** The commands that would show the answer to a question. */
-const REVEALING = ["questions", "whatIf", "goOn", "predict", "whole"];
+const REVEALING = ["questions", "whatIf", "predict", "whole"];
 
 class Controls {
   /** @type {Map<string, { key: string, action: () => unknown, element: HTMLElement }>} */
@@ -15,13 +15,12 @@ class Controls {
   steps = html("span", { id: "steps" });
   scrubber = html("input", { type: "range", min: 0, "aria-label": WORDS.scrubber });
 
-  /** @param {Player} player @param {Playback} playback @param {ChangeForm} form
+  /** @param {Player} player @param {Playback} playback @param {boolean} canChange
    * @param {Questions} questions */
-  constructor(player, playback, form, questions) {
+  constructor(player, playback, canChange, questions) {
     const move = (/** @type {number} */ by) => () => player.goToEvent(player.position.event + by);
     this.player = player;
     this.playback = playback;
-    this.form = form;
     this.questions = questions;
     this.element = html(
       "nav",
@@ -38,8 +37,7 @@ class Controls {
       this.add("violation", "v", () => player.goToViolation()),
       this.add("otherRun", "r", () => this.switchRun()),
       this.add("live", "n", () => this.switchLive()),
-      form.whatIf.isAvailable ? this.add("whatIf", "w", () => this.switchWhatIf()) : "",
-      form.whatIf.isAvailable ? this.add("goOn", "g", () => this.goOn()) : "",
+      canChange ? this.add("whatIf", "w", () => this.openLaboratory()) : "",
       questions.all.length ? this.add("questions", "q", () => questions.goTo(1)) : "",
       this.add("predict", "p", () => this.switchPredict()),
       this.add("whole", "f", () => this.showWhole(this.toggle("whole"))),
@@ -50,11 +48,11 @@ class Controls {
     this.add("first", "Home", move(-Infinity));
     this.add("last", "End", move(Infinity));
     this.add("story", "Escape", () => player.card.close() || player.goToStory());
-    for (const name of ["live", "predict", "whole", "whatIf"]) this.toggle(name, false);
+    for (const name of ["live", "predict", "whole"]) this.toggle(name, false);
     this.scrubber.addEventListener("input", () => player.goToEvent(this.scrubber.valueAsNumber));
     player.addEventListener("move", () => this.update());
     playback.addEventListener("switch", () => this.showPlaying());
-    addEventListener("keydown", (press) => this.onKey(press));
+    addEventListener("keydown", (press) => lab.isOpen || this.onKey(press));
   }
 
   /** Adds a command and returns its button.
@@ -97,12 +95,6 @@ class Controls {
   /** @param {string} name */
   allows(name) {
     return !this.questions.number || !REVEALING.includes(name);
-  }
-
-  /** The nodes of a run that goes on can be clicked at once. */
-  goOn() {
-    if (!this.switches.has("whatIf")) this.switchWhatIf();
-    this.form.whatIf.goOn();
   }
 
   /** @param {KeyboardEvent} press */
@@ -149,24 +141,16 @@ class Controls {
     this.player.fit();
   }
 
-  switchWhatIf() {
+  openLaboratory() {
+    const { player } = this;
     // A change happens at the playhead, and the overview has none.
-    if (this.player.isOverview) this.player.forward();
-    const isOn = this.toggle("whatIf");
-    this.form.update();
-    if (!isOn) return this.redraw();
-    if (NARROW.matches && !this.hasChosenLive) this.showLive(true);
-    this.form.whatIf.engine.load().catch((error) => {
-      this.toggle("whatIf", false);
-      this.form.whatIf.report(error);
-    });
+    if (player.isOverview) player.forward();
+    navigate(`lab=1&time=${player.time}${player.position.run ? "&of=1" : ""}`);
   }
 
   withdrawWhatIf() {
-    this.toggle("whatIf", false);
     this.commands.get("whatIf")?.element.replaceWith(html("small", { id: "behind" }, fill(WORDS.whatIf.failed, WORDS.whatIf.otherVersion)));
-    this.commands.get("goOn")?.element.remove();
-    for (const name of ["whatIf", "goOn"]) this.commands.delete(name);
+    this.commands.delete("whatIf");
   }
 
   switchRun() {

@@ -1,14 +1,21 @@
 // The simulator as WebAssembly. `scenarios/src/what_if` answers the requests.
 
-/** Each request gets a new instance, so a failure leaves nothing behind. Runs in a worker.
- * @param {WebAssembly.Module} module @param {EngineRequest} request @returns {EngineAnswer} */
-function askEngine(module, request) {
+/** A longer simulation is stopped. */
+const ENGINE_SECONDS_MAX = 20;
+
+/** @param {WebAssembly.Module} module */
+function startEngine(module) {
   /** Those of a library for charts; the engine calls none. @type {WebAssembly.Imports} */
   const imports = {};
   for (const { module: from, name } of WebAssembly.Module.imports(module)) {
     (imports[from] ??= {})[name] = () => {};
   }
-  const engine = /** @type {EngineExports} */ (new WebAssembly.Instance(module, imports).exports);
+  return /** @type {EngineExports} */ (new WebAssembly.Instance(module, imports).exports);
+}
+
+/** Runs in a worker, which keeps its instance. A failure ends the worker, so it leaves nothing behind.
+ * @param {WebAssembly.Module} module @param {EngineRequest} request @returns {EngineAnswer} */
+function askEngine(module, request, engine = startEngine(module)) {
   const buffer = (/** @type {number} */ length) => {
     const address = engine.buffer(length) >>> 0;
     return new Uint8Array(engine.memory.buffer, address, length);
@@ -43,11 +50,12 @@ class Engine {
   file;
   /** @type {Promise<WebAssembly.Module> | undefined} */
   module;
-  /** @type {Worker | undefined} */
-  worker;
-  requests = 0;
-  script = URL.createObjectURL(new Blob([`${askEngine} ${compileEngine} onmessage = ({ data: [engine, request] }) =>
-    request ? postMessage(askEngine(engine, request)) : compileEngine(engine).then(postMessage, reportError);`,
+  /** Workers that have answered: starting one would delay a click. @type {Worker[]} */
+  idle = [];
+  script = URL.createObjectURL(new Blob([`${startEngine} ${askEngine} ${compileEngine} let instance;
+    onmessage = ({ data: [engine, request] }) => request
+      ? postMessage(askEngine(engine, request, instance ??= startEngine(engine)))
+      : compileEngine(engine).then(postMessage, reportError);`,
   ], { type: "text/javascript" }));
 
   /** Fails if the file of the engine is missing; the next call tries again. */
@@ -58,28 +66,41 @@ class Engine {
     }));
   }
 
-  /** The current request is never answered. */
-  cancel() {
-    this.worker?.terminate();
-    return ++this.requests;
-  }
-
-  /** Cancels an earlier request. @param {EngineRequest} request @returns {Promise<EngineAnswer>} */
+  /** @param {EngineRequest} request @returns {Promise<EngineAnswer>} */
   async ask(request) {
-    const number = this.cancel();
     await this.load();
-    this.module ??= unpack(ENGINE, "gzip").arrayBuffer().then((packed) => callWorker(new Worker(this.script), packed));
-    const module = await this.module;
-    if (number !== this.requests) return new Promise(() => {});
-    return callWorker((this.worker = new Worker(this.script)), module, request);
+    this.module ??= unpack(ENGINE, "gzip").arrayBuffer().then((packed) => this.call(packed));
+    const answer = await this.call(await this.module, request);
+    if (answer.error) throw Object.assign(Error(answer.error), { details: answer.details, line: answer.line });
+    return answer;
   }
-}
 
-/** Ends the worker after its answer. @param {Worker} worker @param {unknown[]} message @returns {Promise<any>} */
-function callWorker(worker, ...message) {
-  return new Promise((resolve, reject) => {
-    worker.onmessage = ({ data }) => (data.error ? reject(Error(data.error)) : resolve(data));
-    worker.onerror = ({ message }) => reject(Error(message));
-    worker.postMessage(message);
-  }).finally(() => worker.terminate());
+  /** True if it has another result for one of these runs. A missing file is reported when it is needed.
+   * @param {RunData[]} runs */
+  async isBehind(runs) {
+    if (!(await this.load().then(() => true, () => false))) return false;
+    for (const { scenario, digest } of runs) {
+      if ((await this.ask({ digest: { scenario } }).catch(() => {}))?.digest !== digest) return true;
+    }
+    return false;
+  }
+
+  /** @param {unknown[]} message @returns {Promise<any>} */
+  call(...message) {
+    const worker = this.idle.pop() ?? new Worker(this.script);
+    return new Promise((resolve, reject) => {
+      const fail = (/** @type {string} */ why) => {
+        worker.terminate();
+        reject(Error(why));
+      };
+      const limit = setTimeout(fail, ENGINE_SECONDS_MAX * 1000, fill(WORDS.lab.tooLong, ENGINE_SECONDS_MAX));
+      worker.onerror = ({ message }) => fail(message);
+      worker.onmessage = ({ data }) => {
+        clearTimeout(limit);
+        this.idle.push(worker);
+        resolve(data);
+      };
+      worker.postMessage(message);
+    });
+  }
 }

@@ -1,13 +1,12 @@
 // The changes that a reader adds to a run: as steps of a scenario, and in a link.
 
-/** The maximum length of the changes in a link; the whole link stays under 2 kB. */
-const LINK_MAX = 1700;
-
 /** The action of a scenario for each kind. @type {Record<string, (...values: string[]) => object>} */
 const ACTIONS = {
   crash: (node) => ({ crash: { node } }),
   restart: (node) => ({ restart: { node } }),
   start: (node) => ({ start: { node } }),
+  pause: (node) => ({ pause: { node } }),
+  resume: (node) => ({ resume: { node } }),
   cut: (from, to) => ({ cut: { from, to, both: true } }),
   heal: (from, to) => ({ heal: { from, to, both: true } }),
   drop: (from, to, kind) => ({ drop: { from, to, kind, count: 1 } }),
@@ -54,10 +53,9 @@ function faultText({ kind, values }, run) {
   return kind === "fire" ? fill(words, first, run.timerLabel(second)) : fill(words, ...values);
 }
 
-/** @param {Fault} fault @param {Run} run */
-function faultStep(fault, run) {
-  const { kind, at, values } = fault;
-  return { at: `${at}ns`, do: ACTIONS[kind](...values), say: faultText(fault, run) };
+/** @param {Fault} fault */
+function faultStep({ kind, at, values }) {
+  return { at: `${at}ns`, do: ACTIONS[kind](...values) };
 }
 
 /** @param {Fault[]} faults */

@@ -1,8 +1,12 @@
 // Builds the page and keeps the position, the changes and the open question in its address.
 
+/** A link with one of these opens the laboratory. Those of earlier versions have only `if` or `past`. */
+const LAB_KEYS = ["lab", "scenario", "if", "past"];
+
+const engine = new Engine();
 const player = new Player();
-/** @type {WhatIf} */
-let whatIf;
+/** @type {Laboratory} */
+let lab;
 /** @type {Questions} */
 let questions;
 /** @type {Controls} */
@@ -22,13 +26,13 @@ function linkQuery() {
 /** Writes the position into the address and returns that. */
 function saveLink() {
   clearTimeout(saving);
-  const { faults, base, skipsLaterSteps, past } = whatIf.changes;
-  const options = whatIf.isChanged ? [base && "of=1", skipsLaterSteps && "skip=1", past && `past=${past}`] : [];
-  const isLive = document.body.classList.contains("live");
-  const place = questions.number ? `question=${questions.number}` : writePosition(player.position);
-  const parts = [place, writeFaults(faults), ...options, isLive && "network=1"];
-  history.replaceState(null, "", `#${parts.filter(Boolean).join("&")}`);
+  history.replaceState(null, "", `#${lab.isOpen ? lab.link() : playerLink()}`);
   return location.href;
+}
+
+function playerLink() {
+  const place = questions.number ? `question=${questions.number}` : writePosition(player.position);
+  return `${place}${document.body.classList.contains("live") ? "&network=1" : ""}`;
 }
 
 /** Browsers limit how often the address may change. */
@@ -48,54 +52,66 @@ function navigate(hash) {
   openLink().then(saveLink);
 }
 
-/** @param {URLSearchParams} query @returns {Changes} */
-function readChanges(query) {
-  if (!whatIf.isAvailable) return NO_CHANGES;
-  const base = query.has("of") ? whatIf.runs.length - 1 : 0;
-  const past = Math.max(0, Math.min(whatIf.pastMax(base), Math.trunc(Number(query.get("past"))) || 0));
-  return { faults: readFaults(query), base, skipsLaterSteps: query.has("skip"), past };
-}
-
 /** A question opens without waiting, so that no frame shows the whole run. */
 async function openLink() {
   clearTimeout(saving);
   playback.pause();
+  if (lab.isOpen) document.querySelector("dialog")?.close();
   const query = linkQuery();
+  if (!lab.lessons.length) return lab.open(query);
+  if (lab.isOpen) lab.close();
   const number = questions.numberIn(query);
   document.title = number ? fill(WORDS.questions.title, number, questions.all.length) : headline;
   heading.textContent = document.title;
   if (query.has("network")) controls.toggle("live", true);
   questions.close();
   if (number) {
-    for (const name of ["whatIf", "predict", "whole"]) controls.toggle(name, false);
-    whatIf.load(NO_CHANGES);
+    for (const name of ["predict", "whole"]) controls.toggle(name, false);
     return questions.open(number);
   }
-  const changes = readChanges(query);
-  if (changes.faults.length || changes.past || whatIf.isChanged) {
-    const isLoaded = await whatIf.load(changes);
-    controls.toggle("whatIf", isLoaded && whatIf.isChanged);
-  }
-  if (changes.faults.length < query.getAll("if").length) player.notice.textContent = WORDS.whatIf.damaged;
   player.go(readPosition(query, player.views.map((view) => view.run)));
   player.fit();
+  if (query.has("play")) playback.play();
+  if (controls.commands.has("whatIf") && LAB_KEYS.some((key) => query.has(key))) {
+    clearTimeout(saving);
+    // A link of an earlier version names its moment by a step or an event of the lesson.
+    const isOfLesson = (query.has("step") || query.has("event")) && !Number(query.get("run"));
+    if (isOfLesson) query.set("time", `${player.time}`);
+    await engine.load().then(() => lab.open(query), ({ message }) => setText(player.notice, fill(WORDS.whatIf.failed, message)));
+  }
 }
 
-readRuns(document.getElementById("runs")?.textContent ?? "").then((runs) => {
-  whatIf = new WhatIf(player, playback, runs);
+/** @param {Run[]} runs */
+async function startPlayer(runs) {
+  const lessons = runs.map(({ data }) => data);
+  const canChange = lessons.every(({ scenario }) => scenario);
+  lab = new Laboratory({ systems: [], examples: {} }, lessons);
   questions = new Questions(player, runs, navigate);
-  const form = new ChangeForm(player, whatIf);
-  controls = new Controls(player, playback, form, questions);
-  new Pointer(player, playback, form);
-  playback.length = Math.max(...runs.map(({ data }) => data.end));
+  controls = new Controls(player, playback, canChange, questions);
+  new Pointer(player, playback);
+  playback.length = Math.max(...lessons.map(({ end }) => end));
   document.body.append(
-    html("header", {}, heading, questions.element, whatIf.difference, player.sentence, player.status,
-      controls.element, form.element, player.notice),
+    html("header", {}, heading, questions.element, player.sentence, player.status, controls.element, player.notice),
     html("main", {}, player.stages, player.details, player.card.element),
   );
   player.load(runs);
   player.addEventListener("move", saveLinkSoon);
-  addEventListener("resize", () => player.fit());
+  addEventListener("resize", () => lab.isOpen || player.fit());
   addEventListener("hashchange", openLink);
-  openLink().then(() => whatIf.isBehind()).then((isBehind) => isBehind && controls.withdrawWhatIf());
-});
+  await openLink();
+  if (canChange && (await engine.isBehind(lessons))) {
+    lab.close();
+    controls.withdrawWhatIf();
+  }
+}
+
+/** @param {LabData} data */
+function startLaboratory(data) {
+  lab = new Laboratory(data, []);
+  addEventListener("hashchange", openLink);
+  openLink();
+}
+
+const labData = document.getElementById("systems")?.textContent;
+if (labData) startLaboratory(JSON.parse(labData));
+else readRuns(document.getElementById("runs")?.textContent ?? "").then(startPlayer);

@@ -13,7 +13,7 @@ class MessageCard {
     this.element.replaceChildren(
       html("h2", {}, fill(WORDS.message, label, from, to)),
       html("p", {}, fill(fate, ...times)),
-      body.fields ? this.table(body.fields, run.data.nodes) : html("p", {}, WORDS.card.noFields),
+      body.fields ? MessageCard.table(body.fields, run.data.nodes) : html("p", {}, WORDS.card.noFields),
       html("p", { class: "row" }, ...actions, button(WORDS.close, () => this.close())),
     );
     this.element.hidden = false;
@@ -21,7 +21,7 @@ class MessageCard {
   }
 
   /** @param {string} text @param {string[]} nodes */
-  table(text, nodes) {
+  static table(text, nodes) {
     const { name, fields } = messageFields(text, nodes);
     const rows = fields.map((field) => html("tr", {},
       html("th", { scope: "row" }, html("code", {}, field.name)),

@@ -22,8 +22,8 @@ class Network {
       return [name, new DOMPoint(radius * Math.sin(angle), -radius * Math.cos(angle))];
     }));
     this.picture = svg("svg", { viewBox, role: "img", "aria-label": WORDS.network.legend });
-    const legend = html("p", { class: "legend" }, WORDS.network.legend);
-    this.element = html("div", { class: "network" }, this.picture, legend);
+    this.legend = html("p", { class: "legend" }, WORDS.network.legend);
+    this.element = html("div", { class: "network" }, this.picture, this.legend);
   }
 
   /** @param {string} name */

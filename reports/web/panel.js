@@ -31,7 +31,6 @@ class Panel {
     this.past = svg("rect", { y: this.top - 100, height: this.bottom - this.top + 200 });
     this.causes = svg("g", { class: "overlay causes" });
     this.line = svg("line", { class: "overlay now", y1: this.top - 4, y2: this.bottom });
-    this.wires = svg("g", { class: "wires" });
     this.names = svg("g");
     this.playhead = svg("g", { class: "overlay playhead" });
     this.arrangeLayers(id);
@@ -132,7 +131,6 @@ class Panel {
     this.playhead.replaceChildren(
       svg("rect", { x: center - x - 40, y: this.top - 23, width: 80, height: 20, rx: 10 }),
       svg("text", { x: center - x, y: this.top - 9 }, timeText(time)),
-      this.wires,
       ...this.walls(state),
       ...inFlight.slice(-DOTS_MAX).flatMap((message) => this.dot(message, time)),
       ...[...this.lanes].map(([name, y]) => this.node(name, y, state.nodes[name], event)),

@@ -28,7 +28,7 @@ function advanceAutomatically(run, time, seconds, begin, length) {
   return Math.max(slowly, Math.min(fast, next ? run.times[next.sent] : Infinity));
 }
 
-/** Dispatches `switch` when it begins or ends playing, and `end` when it has played to the end. */
+/** Dispatches `switch` when it begins or ends playing. */
 class Playback extends EventTarget {
   isPlaying = false;
   /** True during its own moves; any other move ends playing. */
@@ -40,7 +40,7 @@ class Playback extends EventTarget {
     new Option(WORDS.speeds.steps, "steps"),
     ...SPEEDS.map((millis) => new Option(
       millis === 1000 ? WORDS.speeds.real : fill(WORDS.speeds.fixed, millis), `${millis}`)));
-  /** The length of the longest run of the page. A run that goes on keeps its speed. */
+  /** The length of the longest run of the page. */
   length = Infinity;
 
   /** @param {Player} player */
@@ -107,7 +107,6 @@ class Playback extends EventTarget {
       // A hidden page gets no frames; it continues where it was.
       const seconds = Math.max(0, Math.min(now - previous, 250)) / 1000;
       if (this.move(() => this.advance(seconds))) this.nextFrame(now);
-      else this.dispatchEvent(new Event("end"));
     });
   }
 

@@ -40,10 +40,10 @@ class Player extends EventTarget {
     return mode === "story" ? index : this.run.data.story.findLastIndex((s) => s.event <= event) + 1;
   }
 
-  /** Step 0 shows the finished picture, unless the future is hidden or the reader changes the run. */
+  /** Step 0 shows the finished picture, unless the future is hidden. */
   get isOverview() {
     const { mode, index } = this.position;
-    return mode === "story" && index === 0 && !document.body.matches(".predict, .whatIf, .asking");
+    return mode === "story" && index === 0 && !document.body.matches(".predict, .asking");
   }
 
   /** @param {Run[]} runs */

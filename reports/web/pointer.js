@@ -4,11 +4,10 @@ class Pointer {
   /** What a touch does unless it becomes a scroll. @type {(() => unknown) | undefined} */
   tap;
 
-  /** @param {Player} player @param {Playback} playback @param {ChangeForm} form */
-  constructor(player, playback, form) {
+  /** @param {Player} player @param {Playback} playback */
+  constructor(player, playback) {
     this.player = player;
     this.playback = playback;
-    this.form = form;
     player.inspect = (message) => this.inspect(message);
     player.stages.addEventListener("pointerdown", (pointer) => this.onDown(pointer));
     player.stages.addEventListener("pointermove", (pointer) => this.drag(pointer));
@@ -25,7 +24,7 @@ class Pointer {
     const view = this.player.views.find(({ element }) => element.contains(target));
     this.tap = undefined;
     if (!view || pointer.buttons !== 1) return;
-    const action = this.form.actionFor(target, view) ?? this.messageAction(target, view);
+    const action = this.messageAction(target, view);
     if (action && pointer.pointerType === "touch") this.tap = action;
     else if (action) {
       // The press would take the focus from the card.
@@ -54,7 +53,7 @@ class Pointer {
 
   /** @param {Message} message */
   inspect(message) {
-    const { player, form } = this;
+    const { player } = this;
     const goTo = (/** @type {number} */ event) => () => player.goToEvent(event, "causes");
     const { run } = player.position;
     const inItsRun = (/** @type {() => unknown} */ action) => () => {
@@ -65,9 +64,6 @@ class Pointer {
     if (message.end <= player.run.last) {
       const text = message.isLost ? WORDS.card.toLoss : WORDS.card.toArrival;
       actions.push(button(text, inItsRun(goTo(message.end))));
-    }
-    if (form.isOn && !message.isLost) {
-      actions.push(button(WORDS.actions.drop, inItsRun(() => form.drop(message)), { id: "dropShown" }));
     }
     this.playback.pause();
     player.card.show(player.run, message, actions);

@@ -95,8 +95,6 @@ interface Box { x: number; y: number; width: number; height: number }
 /** A message in the network, its direction in degrees, and the number of those that it covers. */
 interface Dot { message: Message; x: number; y: number; turn: number; others: number }
 
-interface Choice { text: string; value: string }
-
 interface NodeState {
   process: "absent" | "up" | "down";
   role: string;
@@ -127,12 +125,10 @@ interface Frame { event: number; time: number; since: number; links: number[][] 
 /** A change that the reader adds. `at` is in nanoseconds; `ACTIONS` names the values. */
 interface Fault { kind: string; at: number; values: string[] }
 
-/** All that the reader has changed in a run of the page. */
+/** All that the reader has changed in a scenario. */
 interface Changes {
   /** In the order of time. */
   faults: Fault[];
-  /** The run of the page to which they apply. */
-  base: number;
   /** True if the steps of the scenario end at the first change. */
   skipsLaterSteps: boolean;
   /** The time past which the run goes on, in nanoseconds; 0 if it ends as usual. */
@@ -157,14 +153,17 @@ type EngineExports = {
 type EngineRequest =
   | { digest: { scenario: string | null; system?: string } }
   | { operations: { scenario: string | null } }
-  | { futures: FuturesRequest };
+  | { figure: { scenario: string; lang?: string } }
+  | { play: PlayRequest };
 
-interface FuturesRequest {
+/** See `scenarios/src/what_if/play.rs`. */
+interface PlayRequest {
   scenario: string | null;
   title: string;
   steps: object[];
   lang?: string;
-  lanes: string[];
+  past: number;
+  around: number;
   skipsLaterSteps: boolean;
 }
 
@@ -174,16 +173,56 @@ type Operation = Record<string, string | Record<string, string | number>>;
 /** A scripted timer that runs by itself, with its duration in nanoseconds. */
 interface Shortened { timer: string; min: number; max: number }
 
-/** To `futures`: the data of both runs as JSON, and the changed scenario with the name of its file. */
+/** To `play`: the data of the run as JSON, and the changed scenario with the name of its file. */
 interface EngineAnswer {
-  runs: string;
+  run: string;
   scenario: string;
   file: string;
   isIdle: boolean;
-  difference: string;
+  guarantees: Guarantee[];
   shortened: Shortened[];
+  /** The answer to `figure`. */
+  figure: string;
   /** The answer to `digest`. */
   digest: string;
   /** The answer to `operations`. */
   operations: Operation[];
 }
+
+/** `details` is the whole message of the program, and `line` is in the scenario. */
+interface EngineError extends Error { details?: string; line?: number | null }
+
+/** An invariant. A violation is known if the real system permits it. */
+interface Guarantee { title: string; status: string; violation: { at: number; why: string; isKnown: boolean } | null }
+
+/** A consequence as a sentence. */
+interface News { at: number; kind: string; text: string }
+
+/** The scenario of an experiment, its part of a link, and the nanoseconds that pass in a quiet second. */
+interface LabOrigin { scenario: string; link: string; pace?: number; setup?: Setup }
+
+/** `examples` has the scenarios that the editor offers, by name. */
+interface LabData { systems: LabSystem[]; examples: Record<string, string> }
+
+/** An entry of `scenarios/laboratory.json`, with its rules. Times are in milliseconds. */
+interface LabSystem {
+  protocol: string;
+  title: string;
+  /** As in a scenario. The reader chooses the one `count` from `counts`; `counted` names it. */
+  nodes: { count?: number }[];
+  counts: number[];
+  counted: string;
+  config: Record<string, unknown>;
+  /** The values from which the reader chooses, by their path in `config`. */
+  settings: Record<string, unknown[]>;
+  delay: number;
+  /** The time that passes in a quiet second. */
+  pace: number;
+  /** The times at which the page opens, and at which c1 writes. */
+  opens: number;
+  writes: number;
+  rules: LabRule[];
+}
+
+/** A mutant or settings switch a rule off. `player` is the address of its lesson. */
+interface LabRule { title: string; text: string; player: string; mutant: string | null; config: Record<string, unknown> }

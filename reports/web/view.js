@@ -164,13 +164,6 @@ class View {
     }
   }
 
-  /** The node of a circle or of a lane's name. @param {Element} target */
-  nodeOf(target) {
-    const lane = target.closest("text")?.closest(".lane");
-    const named = this.run.data.nodes.find((name) => lane?.id.endsWith(`-lane-${name}`));
-    return named ?? target.closest(".token")?.getAttribute("data-name");
-  }
-
   /** The message of an arrow or a dot. @param {Element} target */
   messageOf(target) {
     const ofDot = target.closest("[data-message]")?.getAttribute("data-message");

@@ -9,6 +9,7 @@
 mod difference;
 mod events;
 mod gallery;
+mod live;
 mod page;
 mod parts;
 mod questions;
@@ -24,9 +25,10 @@ pub use sweep::{ShownFailure, SweepPictures, sweep_page};
 #[doc(hidden)]
 pub use {
     gallery::{figure_in_text, player_path},
+    live::{guarantees, live_json},
     page::page,
     questions::asked,
-    shared::{Link, Place, course_player, figure_and_player, gallery_player},
+    shared::{Link, Place, course_player, figure_and_player, gallery_player, laboratory_page},
     site::{Chapter, GalleryEntry, Lesson, Site, gallery_files},
     sweep::html::prose,
 };
@@ -49,14 +51,15 @@ use events::Events;
 
 /// Longer runs keep the events around their story and their violations.
 const EVENTS_MAX: usize = 20_000;
-/// A page contains the engine if it stays under 3.4 MB with its scripts and styles.
-const DATA_BYTES_MAX: usize = 3_270_000;
+/// A page contains the engine if it stays under 3.6 MB with its scripts and styles.
+const DATA_BYTES_MAX: usize = 3_440_000;
 /// Begins the element of a page that loads the engine when it is needed.
 const ENGINE_LINK: &str = "<script id=\"engine\" data-src=";
 /// A fast level, of 0 to 10: every run writes a player.
 const COMPRESSION_LEVEL: u8 = 2;
 
-const STYLE: &str = include_str!("../../web/player.css");
+const STYLE: &str =
+    concat!(include_str!("../../web/player.css"), include_str!("../../web/laboratory.css"));
 /// The files share one scope with `words.js`.
 const SCRIPT: &str = concat!(
     include_str!("../../web/run.js"),
@@ -72,9 +75,13 @@ const SCRIPT: &str = concat!(
     include_str!("../../web/playback.js"),
     include_str!("../../web/engine.js"),
     include_str!("../../web/faults.js"),
-    include_str!("../../web/what-if.js"),
+    include_str!("../../web/experiment.js"),
     include_str!("../../web/change-dialogs.js"),
-    include_str!("../../web/change-form.js"),
+    include_str!("../../web/lab-setup.js"),
+    include_str!("../../web/lab-board.js"),
+    include_str!("../../web/lab-actions.js"),
+    include_str!("../../web/lab-files.js"),
+    include_str!("../../web/laboratory.js"),
     include_str!("../../web/pointer.js"),
     include_str!("../../web/questions.js"),
     include_str!("../../web/controls.js"),
@@ -197,9 +204,20 @@ fn run_data(report: &Report, story: &Story, figure: &str, events_max: usize) -> 
     let chains = chains.iter().map(|chain| {
         chain.iter().filter_map(|record| events.containing(*record)).collect::<BTreeSet<_>>()
     });
+    let mut about = about(report);
+    about["story"] = story.collect();
+    about["questions"] = json!(questions::data(report, &events));
+    about["chains"] = json!(chains.collect::<Vec<_>>());
+    about["figure"] = json!(figure);
+    RunData { about, events }
+}
+
+/// What a page knows of a run besides its events, still without a story and a figure.
+fn about(report: &Report) -> Value {
+    let trace = &report.trace;
     let statuses = report.outcome.invariants.iter().map(|result| result.status().word());
     let clients = trace.node_list.iter().filter(|(_, node)| node.is_client);
-    let about = json!({
+    json!({
         "title": translate(&report.headline()),
         "changes": report.changes_text().as_deref().map(translate),
         "lesson": translate(if report.is_met() { &report.lesson } else { "" }),
@@ -214,12 +232,10 @@ fn run_data(report: &Report, story: &Story, figure: &str, events_max: usize) -> 
         "epochSign": trace.lexicon.epoch_sign,
         "firstIndex": Positions::of(trace).first,
         "forgotten": trace.forgotten,
-        "story": story.collect::<Vec<_>>(),
-        "questions": questions::data(report, &events),
-        "chains": chains.collect::<Vec<_>>(),
-        "figure": figure,
-    });
-    RunData { about, events }
+        "story": [],
+        "chains": [],
+        "figure": "",
+    })
 }
 
 /// The first violation of each invariant with all its causes; the explained one comes first.

@@ -3,8 +3,9 @@
 use std::fmt::Write;
 
 use super::page::{common_style, escaped, page_with_style, translated};
-use super::{STYLE, data_elements, packed, run_data, script};
+use super::{ENGINE_LINK, STYLE, data_elements, packed, run_data, script};
 use crate::figure::{self, Drawing};
+use crate::lang::translate;
 use crate::preset::{Options, Preset, Theme};
 use crate::report::Report;
 use crate::story::Story;
@@ -60,7 +61,7 @@ pub struct Place {
 }
 
 impl Place {
-    fn html(&self) -> String {
+    fn html(&self, root: &str) -> String {
         let mut links = String::new();
         for (class, link) in [
             ("twin", &self.twin),
@@ -70,7 +71,7 @@ impl Place {
         ] {
             if let Some(Link { path, title }) = link {
                 let [path, title] = [path, title].map(|text| escaped(text));
-                let _ = write!(links, "<a class=\"{class}\" href=\"../../{path}\">{title}</a>");
+                let _ = write!(links, "<a class=\"{class}\" href=\"{root}{path}\">{title}</a>");
             }
         }
         if links.is_empty() {
@@ -103,7 +104,7 @@ pub fn figure_and_player(report: &Report, place: &Place) -> (String, String) {
 }
 
 fn player_page(report: &Report, place: &Place, packed_run: &str) -> String {
-    let links = place.html();
+    let links = place.html("../../");
     let data = data_elements(report, packed_run);
     let notice = translated("This page needs the other files of its gallery.");
     let body = format!(
@@ -113,6 +114,20 @@ fn player_page(report: &Report, place: &Place, packed_run: &str) -> String {
          <script src=\"../../{SCRIPT_FILE}\" onerror=\"alone.hidden = false\"></script>\n"
     );
     page_with_style(&report.headline(), "", &body)
+}
+
+/// The laboratory, in the root of a site. `data` is `LabData` of `web/types.d.ts`, as JSON.
+pub fn laboratory_page(data: &str, twin: Option<Link>) -> String {
+    let course = Link { path: "index.html".to_owned(), title: translate("Course").into_owned() };
+    let links = Place { chapter: Some(course), twin, ..Place::default() }.html("");
+    let data = data.replace('<', "\\u003c");
+    let notice = translated("The player needs JavaScript.");
+    let body = format!(
+        "<link rel=\"stylesheet\" href=\"{STYLE_FILE}\">\n{links}<noscript>{notice}</noscript>\n\
+         <script id=\"systems\" type=\"application/json\">{data}</script>\n\
+         {ENGINE_LINK}\"engine.js\"></script>\n<script src=\"{SCRIPT_FILE}\"></script>\n"
+    );
+    page_with_style("Laboratory", "", &body)
 }
 
 /// The packed run, with as many events as fit.

@@ -166,93 +166,12 @@ test("the player moves through a figure with a lens", async () => {
   await assertStory();
 });
 
-const waitForFaults = (count) =>
-  page.waitForFunction((count) => whatIf.faults.length === count, count);
-const digests = () => page.evaluate(() => player.views.map(({ run }) => run.data.digest));
+async function crashInLaboratory() {
+  for (const target of ["#whatIf", "#nodes button", "[data-action=crash]"]) await page.click(target);
+  await page.waitForURL(/if=crash/);
+}
 
-test("clicks add faults; a link and the saved scenario repeat the changed run", async () => {
-  await openPlayer("split-brain");
-  const [original] = await digests();
-  await press("2");
-  await press("w");
-  const targets = [".token.in-charge", ".wire", ".token.down", ".msg[data-state=delivered] line"];
-  for (const [index, target] of targets.entries()) {
-    await page.locator(`.active ${target}`).last().dispatchEvent("pointerdown", { buttons: 1 });
-    if (target.startsWith(".msg")) await page.click("#dropShown");
-    await waitForFaults(index + 1);
-  }
-  await page.waitForURL(/if=crash.*if=cut.*if=restart.*if=drop/);
-  const [first, changed] = await digests();
-  assert.equal(first, original);
-  assert.notEqual(changed, original);
-  await assertNone(textDefects);
-  await assertAccessible();
-  await page.reload();
-  await waitForFaults(targets.length);
-  assert.deepEqual(await digests(), [original, changed]);
-  const [download] = await Promise.all([page.waitForEvent("download"), page.click("#added a")]);
-  await download.saveAs(`${folder}/what-if.json`);
-  assert.match(partitura("what-if.json", "--no-files"), new RegExp(changed));
-});
-
-test("the original keeps the figure and the story of its lesson", async () => {
-  await openPlayer("mvcc-write-skew");
-  const drawn = () => page.evaluate(() => player.views.map(({ run: { data } }) => [data.figure, data.story]));
-  const [before] = await drawn();
-  await page.click("#whatIf");
-  assert.equal(await sentence(), before[1][0].text, "the overview has no playhead");
-  await page.click("#crash");
-  await waitForFaults(1);
-  assert.deepEqual((await drawn())[0], before);
-  assert((await labels()).includes("write a=0"));
-  for (const width of [1100, 1400, WINDOW.width]) {
-    await page.setViewportSize({ ...WINDOW, width });
-    for (const scale of await page.evaluate(() => player.views.map(({ figure }) => figure.getScreenCTM().a))) {
-      assert(scale > 0.64, `${scale} at ${width}`);
-    }
-    await assertNone(textDefects);
-  }
-});
-
-test("a click on a cut link heals it", async () => {
-  await openPlayer("split-brain");
-  await press("2");
-  await press("w");
-  for (const [index, cuts] of [1, 0].entries()) {
-    const middle = await page.$eval(".active .stage [data-ends~=n3][data-ends~=n5] .grip", (arc) => {
-      const point = arc.getPointAtLength(arc.getTotalLength() / 2);
-      const { x, y } = point.matrixTransform(arc.getScreenCTM());
-      return [x, y];
-    });
-    await page.mouse.click(...middle);
-    await waitForFaults(index + 1);
-    assert.equal(await page.locator(".active .stage .wire.cut").count(), cuts);
-    await press("ArrowRight");
-  }
-  await page.waitForURL(/if=cut.*if=heal/);
-});
-
-test("the keyboard adds and removes a fault; both futures have the same past", async () => {
-  await openPlayer("raft-chaos", "--randomize", "--seed", "3");
-  await press("2");
-  await press("w");
-  await page.press("#crash", "Enter");
-  await waitForFaults(1);
-  const pasts = await page.evaluate(() =>
-    player.views.map(({ run }) => run.times.filter((time) => time < whatIf.faults[0].at)));
-  assert.deepEqual(pasts[0], pasts[1]);
-  assert.match(await page.textContent("#difference"), /^\S.+\.$/);
-  await page.press("#added button", "Enter");
-  await waitForFaults(0);
-  assert.equal((await digests()).length, 1);
-  await page.evaluate(() => (location.hash = "if=crash+5+nobody"));
-  await page.waitForSelector("#notice:has-text('nobody')");
-});
-
-const leaders = () => page.evaluate(() => Object.entries(player.run.stateAfter(player.run.last).nodes)
-  .filter(([, { process, role }]) => process === "up" && role === "leader").map(([name]) => name));
 const goToMillis = (millis) => page.evaluate((millis) => player.goToTime(millis * 1e6), millis);
-const lanes = () => page.evaluate(() => player.views.map(({ panels }) => [...panels[0].lanes.keys()]));
 
 test("it plays at the chosen speed, with timers and messages whose fields a click shows", async () => {
   await openPlayer("raft-fault-budget");
@@ -280,60 +199,6 @@ test("it plays at the chosen speed, with timers and messages whose fields a clic
   assert.equal(await page.evaluate(() => player.time), 500e6);
 });
 
-test("after a crash, scripted timers elect a leader; a timer that is fired decides which", async () => {
-  await openPlayer("raft-fault-budget");
-  await goToMillis(60);
-  await page.click("#whatIf");
-  await page.click("#live");
-  await page.click(".network [data-name=n1]");
-  await waitForFaults(1);
-  assert.match(await page.textContent("#shortened"), /election 150–300 ms/);
-  await page.check("#skips");
-  await page.waitForURL(/skip=1/);
-  const [elected] = await leaders();
-  assert.match(elected, /n[2-5]/);
-  const other = elected === "n2" ? "n3" : "n2";
-  await goToMillis(100);
-  await page.click(`.active .timer[data-timer="${other} election"]`);
-  await waitForFaults(2);
-  assert.deepEqual(await leaders(), [other]);
-  // The measurement would take the rows that are scrolled away for texts on the figure.
-  await page.addStyleTag({ content: ".states { height: auto !important; }" });
-  await assertNone(textDefects);
-});
-
-test("on a phone and in Chinese, forms add a partition and a request; lanes stay", async () => {
-  await page.setViewportSize({ width: 360, height: 740 });
-  await openPlayer("raft-fault-budget", "--lang", "zh");
-  const [before] = await lanes();
-  await goToMillis(60);
-  for (const id of ["#live", "#whatIf", "#partition"]) await page.click(id);
-  await page.uncheck("dialog [value=n1]");
-  await page.click("#submit");
-  for (const name of ["n2", "n4"]) await page.check(`dialog [value=${name}]`);
-  await assertNone(textDefects);
-  await page.click("#submit");
-  await waitForFaults(1);
-  assert.deepEqual(await lanes(), [before, before]);
-  assert.equal((await page.locator(".active .badge text").allTextContents()).join(""), "BBABAB");
-  await page.click("#request");
-  await page.fill("dialog [name=value]", "77");
-  await assertNone(textDefects);
-  await assertAccessible();
-  await page.click("#submit");
-  await waitForFaults(2);
-  await page.waitForURL(/if=partition.*if=request/);
-  await page.reload();
-  await waitForFaults(2);
-  const log = await page.evaluate(() => [...player.run.stateAfter(player.run.last).nodes.n1.cells]);
-  assert.match(`${log}`, /x=77/);
-  for (const text of await page.locator("#faults button, .legend, .timer").allTextContents()) {
-    assert.match(text, /\p{Script=Han}/u);
-  }
-  await assertNone(textDefects);
-  await page.setViewportSize(WINDOW);
-});
-
 test("playing begins where the figure does, unless the reader has chosen a time", async () => {
   await openPlayer("sen-failover-end-to-end");
   const begin = await page.evaluate(() => player.views[0].panels[0].times[0]);
@@ -353,35 +218,6 @@ test("from the first event, the automatic speed reaches the figure within a seco
     for (let frame = 0; frame < 11; frame++) playback.advance(0.1);
     return player.views[0].panels[0].contains(player.time);
   }));
-});
-
-test("the original run stops at its end while a longer future goes on", async () => {
-  await openPlayer("raft-fault-budget");
-  await goToMillis(60);
-  await press("w");
-  await page.click("#crash");
-  await waitForFaults(1);
-  await goToMillis(900);
-  const captions = await page.locator("caption").allTextContents();
-  assert.deepEqual(captions, ["State at 500 ms", "State at 900 ms"]);
-});
-
-test("a partition that replaces another one is not told as a healing", async () => {
-  await openPlayer("zab-leader-loses-quorum");
-  await goToMillis(1000);
-  await press("w");
-  await page.click("#partition");
-  await page.click("#submit");
-  await waitForFaults(1);
-  await page.evaluate(() => player.goToEvent(player.position.event));
-  assert.match(await sentence(), /^n1 is isolated/);
-});
-
-test("the hint offers requests only if a click can send one", async () => {
-  await openPlayer("lock-gc-pause-fencing");
-  await press("w");
-  assert(await page.isDisabled("#request"));
-  assert.match(await page.textContent("#added"), /^Click a node to crash/);
 });
 
 /** Opens the current page once more, on a touch screen. */
@@ -415,6 +251,8 @@ test("on a phone the figure is readable, follows the playhead and scrolls by tou
   assert.deepEqual(await phone.evaluate(textDefects), []);
   const where = () => phone.evaluate(() => [player.time, player.views[0].stage.scrollLeft]);
   const [time, scrolled] = await where();
+  // The steps are below the logs, so the tap has scrolled the page.
+  await phone.evaluate(() => scrollTo(0, 0));
   const y = (await phone.locator(".stage").boundingBox()).y + 12;
   const screen = await phone.context().newCDPSession(phone);
   for (const [type, x] of [["touchStart", 60], ["touchMove", 120], ["touchMove", 180], ["touchEnd"]]) {
@@ -439,29 +277,6 @@ test("on a phone, one row of buttons precedes the picture", async (context) => {
   assert.deepEqual(await phone.evaluate(textDefects), []);
 });
 
-test("on a phone, the sandbox shows the network without scrolling, and the form below it", async (context) => {
-  await openPlayer("raft-fault-budget");
-  const phone = await openOnPhone(context);
-  await phone.tap("#steps :nth-child(2)");
-  await phone.tap("#whatIf");
-  await phone.tap(".network [data-name=n1]");
-  await phone.waitForFunction(() => whatIf.faults.length === 1);
-  const { y, height } = await phone.locator(".active .network svg").boundingBox();
-  assert.equal(await phone.evaluate(() => scrollY), 0);
-  assert(y + height <= PHONE.height, `the network ends at ${y + height}`);
-  const top = async (selector) => (await phone.locator(selector).boundingBox()).y;
-  assert((await top("#reconnect")) - y < PHONE.height - 30);
-  assert((await top(".active .stage")) < (await top(".view:not(.active)")));
-  assert.deepEqual(await phone.evaluate(textDefects), []);
-});
-
-test("a list that is empty from the start says so", async () => {
-  await openPlayer("lock-gc-pause-fencing");
-  await press("Home");
-  await press("w");
-  assert.equal(await page.textContent("#message"), "No message is in flight");
-});
-
 test("the automatic speed hurries through the requests before the story", async () => {
   await openPlayer("sen-partition-split-brain");
   const seconds = await page.evaluate(() => {
@@ -483,9 +298,7 @@ test("the gallery shows figures and links their players", async () => {
   await assertNone(textDefects);
   await assertAccessible();
   await page.click("article img");
-  await page.click("#whatIf");
-  await page.click("#crash");
-  await waitForFaults(1);
+  await crashInLaboratory();
 });
 
 const found = () => page.locator("#found code").allTextContents();
@@ -536,10 +349,7 @@ test("the pages of a folder share one engine; a page alone plays and names that 
   writeFileSync(`${folder}/two.json`, JSON.stringify(scenario));
   partitura("two.json", "--out", "shared");
   await page.goto(`file://${folder}/shared/two/report.html`);
-  await page.click("#whatIf");
-  await page.click("#crash");
-  await waitForFaults(1);
-  await page.waitForURL(/if=crash/);
+  await crashInLaboratory();
   const { hash } = new URL(page.url());
 
   mkdirSync(`${folder}/alone/page`, { recursive: true });
@@ -552,18 +362,16 @@ test("the pages of a folder share one engine; a page alone plays and names that 
   await assertStory();
   await page.click("#whatIf");
   await page.waitForSelector(notice);
-  assert.equal(await page.getAttribute("#whatIf", "aria-pressed"), "false");
+  assert.equal(await page.locator("#lab").count(), 0);
   assert.deepEqual(errors.splice(0).filter((error) => !/ERR_FILE_NOT_FOUND/.test(error)), []);
 
   copyFileSync(`${folder}/shared/engine.js`, `${folder}/alone/engine.js`);
-  await page.click("#whatIf");
-  await page.click("#crash");
-  await waitForFaults(1);
+  await crashInLaboratory();
 });
 
 test("a page whose run the engine does not repeat says so, and offers no changes", async () => {
   await openPlayer("raft-elect");
-  assert.equal(await page.evaluate(() => whatIf.isBehind()), false);
+  assert.equal(await page.evaluate(() => engine.isBehind(lab.lessons)), false);
   const original = readFileSync(new URL(page.url()), "utf8");
   const [, packed] = original.match(/type="application\/zlib">([^<]*)</);
   const [run] = JSON.parse(inflateSync(Buffer.from(packed, "base64")));
@@ -575,7 +383,7 @@ test("a page whose run the engine does not repeat says so, and offers no changes
     await page.goto(`file://${file}`);
     await page.waitForSelector("#behind:has-text('The run cannot be changed')");
     await press("w");
-    assert.equal(await page.locator("#whatIf, body.whatIf").count(), 0);
+    assert.equal(await page.locator("#whatIf, #lab").count(), 0);
     await assertStory();
   }
 });
@@ -608,16 +416,6 @@ test("the Chinese player tells the story, in wide and narrow windows", async () 
   await page.setViewportSize({ width: 420, height: 800 });
   await assertNone(textDefects);
   await page.setViewportSize(WINDOW);
-});
-
-test("a changed run is told in Chinese", async () => {
-  await openPlayer("split-brain", ...CHINESE);
-  await press("4");
-  await press("w");
-  await page.click("#crash");
-  await waitForFaults(1);
-  for (const { text } of await page.evaluate(() => player.run.data.story)) assert.match(text, HAN);
-  await assertNone(textDefects);
 });
 
 test("the Chinese gallery fits its text", async () => {

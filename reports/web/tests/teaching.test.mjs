@@ -1,4 +1,4 @@
-// What a course needs of the player: questions, aligned logs, and runs that go on.
+// What a course needs of the player: questions and aligned logs.
 
 import assert from "node:assert/strict";
 import { after, afterEach, test } from "node:test";
@@ -71,7 +71,7 @@ test("while a question is open, no text, key or frame shows what follows", async
 
   const secrets = [title, lesson, command, because, ...story.slice(told.length).map(({ text }) => text)];
   await page.focus("#ask");
-  for (const key of ["0", "f", "p", "w", "g", "v", "r", "9", "n", "End", ".", "ArrowRight", "c", "ArrowRight"]) {
+  for (const key of ["0", "f", "p", "w", "v", "r", "9", "n", "End", ".", "ArrowRight", "c", "ArrowRight"]) {
     await press(key);
     const texts = await allTexts();
     assert.deepEqual(secrets.filter((secret) => secret && texts.includes(secret)), [], key);
@@ -164,59 +164,6 @@ test("walls divide the network during a partition", async () => {
   assert.equal(await page.locator(".network .wall").count(), 2);
   await press("End");
   assert.equal(await page.locator(".network .wall").count(), 0);
-});
-
-/** Waits until the run plays past a time, and pauses it. Returns its end. */
-async function pausePast(time) {
-  await page.waitForFunction((time) => playback.isPlaying && player.run.data.end > time, time);
-  return page.evaluate(() => (playback.pause(), player.run.data.end));
-}
-
-test("a run goes on while it plays, a server can crash there, and the link restores it", async () => {
-  const { end } = await openPlayer("raft-elect");
-  await page.click("#goOn");
-  const first = await pausePast(end);
-  await page.evaluate((time) => (player.goToTime(time), playback.play()), first - 1e6);
-  await pausePast(first);
-  await page.click(".network .in-charge");
-  await page.waitForURL(/if=crash.*past=/);
-  await press("End");
-  assert.equal(await page.locator(".network :is(.in-charge, .token.down)").count(), 2);
-  const digest = await page.evaluate(() => player.run.data.digest);
-  await page.reload();
-  await page.waitForFunction((digest) => player.views[0]?.run.data.digest === digest, digest);
-  await page.click("#past");
-  await page.waitForFunction((end) => player.run.data.end === end, end);
-});
-
-test("a run that goes on keeps its past, also with a workload and random faults", async () => {
-  const { end } = await openPlayer("raft-chaos --randomize --seed 3");
-  await press("g");
-  await pausePast(end);
-  const [before, after] = await page.evaluate((end) => [whatIf.runs[0], player.run].map(({ messages, times }) =>
-    messages.filter(({ sent }) => times[sent] < end).map(({ from, to, sent }) => `${times[sent]} ${from} ${to}`)), end);
-  assert.deepEqual(after, before);
-});
-
-test("a link cannot make a run endless", async () => {
-  await openPlayer("quorum-nwr-basic");
-  await follow("past=1e30");
-  await page.waitForSelector("#past");
-  await press("g");
-  await page.waitForSelector("#notice:has-text('any longer')");
-});
-
-test("on a laptop, both diagrams of a change are in sight", async () => {
-  await openPlayer("split-brain");
-  await press("2");
-  await press("w");
-  await page.click("#crash");
-  await page.waitForSelector(".pair");
-  for (const key of ["3", "n"]) {
-    await press(key);
-    const bottoms = await page.$$eval(".stage", (all) => all.map((stage) => stage.getBoundingClientRect().bottom + scrollY));
-    assert(bottoms.length === 2 && Math.max(...bottoms) <= LAPTOP.height, `${bottoms}`);
-  }
 });
 
 test("on a phone, the opening picture says that it has more steps", async () => {

@@ -12,6 +12,7 @@ mod changes;
 #[cfg(target_family = "wasm")]
 mod exports;
 mod operations;
+mod play;
 mod timers;
 
 use std::collections::BTreeSet;
@@ -42,6 +43,10 @@ enum Request {
     Futures(Futures),
     /// An example of each operation that the clients of the first system can invoke.
     Operations { scenario: String },
+    /// The first system of a scenario with additional steps, for the laboratory.
+    Play(play::Play),
+    /// The figure of the first system, as SVG.
+    Figure { scenario: String, lang: Option<Lang> },
 }
 
 #[derive(Deserialize)]
@@ -67,9 +72,17 @@ pub fn answer(request: &str) -> String {
         Ok(Request::Digest { scenario, system }) => digest(&scenario, system.as_deref()),
         Ok(Request::Futures(request)) => futures(request),
         Ok(Request::Operations { scenario }) => operations::examples(&scenario),
+        Ok(Request::Play(request)) => play::play(request),
+        Ok(Request::Figure { scenario, lang }) => play::figure(&scenario, lang.unwrap_or_default()),
         Err(error) => Err(Problem::new(error.to_string())),
     };
-    answer.unwrap_or_else(|problem| json!({ "error": problem.what })).to_string()
+    answer.unwrap_or_else(|problem| refusal(&problem)).to_string()
+}
+
+/// The editor shows `details`, which is the message of the program, and selects the line.
+fn refusal(problem: &Problem) -> Value {
+    let line = problem.position.map(|position| position.line);
+    json!({ "error": problem.what, "details": problem.to_string(), "line": line })
 }
 
 fn digest(scenario: &str, system: Option<&str>) -> Result<Value, Problem> {
@@ -84,27 +97,42 @@ fn futures(request: Futures) -> Result<Value, Problem> {
     let _language = Translations::load(request.lang, &[])?.enter(Some(&scenario));
     let (prepared, original) = run_first(&scenario)?;
     let edits = Changes::new(request.steps, request.skips_later_steps)?;
-    let Future { mut file, own, added, limits } = edits.apply(&scenario, &prepared, &original)?;
-    file["title"] = json!(request.title);
-    file["lesson"] = json!(request.title);
-    let (_, mut changed) = run_first(&Scenario::parse(FILE, &file.to_string())?)?;
+    let changed = run_future(edits.apply(&scenario, &prepared, &original)?, &request.title)?;
+    let lanes = lanes(&request.lanes, &original.trace.node_list);
+    Ok(json!({
+        "runs": reports::player::runs_json_with_lanes(&[&original, &changed.report], &lanes),
+        "scenario": changed.scenario, "file": FILE,
+        "isIdle": changed.is_idle, "shortened": changed.shortened,
+        "difference": reports::player::difference(&original, &changed.report),
+    }))
+}
+
+/// A run with the changes of a reader.
+struct Changed {
+    report: Report,
+    /// The text of the file that repeats it.
+    scenario: String,
+    /// True if an added step had no effect.
+    is_idle: bool,
+    shortened: Vec<Value>,
+}
+
+fn run_future(future: Future, title: &str) -> Result<Changed, Problem> {
+    let Future { mut file, own, added, limits } = future;
+    file["title"] = json!(title);
+    file["lesson"] = json!(title);
+    let (_, mut report) = run_first(&Scenario::parse(FILE, &file.to_string())?)?;
 
     let is_added = |step| added.contains(&step);
-    let captioned = remove_later_captions(&mut changed.trace, is_added);
+    let captioned = remove_later_captions(&mut report.trace, is_added);
     for index in (0..own).filter(|index| !captioned.contains(index)) {
         file["steps"][index] = without(&file["steps"][index], &["say"]);
     }
-    let lanes = lanes(&request.lanes, &original.trace.node_list);
-    let runs = reports::player::runs_json_with_lanes(&[&original, &changed], &lanes);
-    let Outcome { steps_not_executed, steps_without_effect, .. } = &changed.outcome;
+    let Outcome { steps_not_executed, steps_without_effect, .. } = &report.outcome;
     let mut idle = steps_not_executed.iter().chain(steps_without_effect);
     let is_idle = idle.any(|step| usize::try_from(*step).is_ok_and(is_added));
-    let limits: Vec<Value> = limits.iter().map(Limit::for_player).collect();
-    let scenario = compact(&file);
-    Ok(json!({
-        "runs": runs, "scenario": scenario, "file": FILE, "isIdle": is_idle, "shortened": limits,
-        "difference": reports::player::difference(&original, &changed),
-    }))
+    let shortened = limits.iter().map(Limit::for_player).collect();
+    Ok(Changed { report, scenario: compact(&file), is_idle, shortened })
 }
 
 /// The lanes that the reader has seen. Each other server follows the one before it in the file.

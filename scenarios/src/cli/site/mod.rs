@@ -2,11 +2,12 @@
 //!
 //! `outline` decides what it has, and `lessons` runs and draws the scenarios. `source` reads a
 //! text, which `markdown` converts with its `addresses`, `formula`s and HTML `tags`. `terms` writes
-//! the glossary.
+//! the glossary, and `laboratory` the page of that name.
 //! `reports::player::Site` puts these parts into pages.
 
 mod addresses;
 mod formula;
+mod laboratory;
 mod lessons;
 mod markdown;
 mod outline;
@@ -56,6 +57,7 @@ pub(super) fn build(outline: &Outline, translations: &Translations) -> Result<Bu
             chapter.is_untranslated = page.is_untranslated;
         }
     }
+    laboratory::add(outline, &mut chapters, &mut built)?;
     site.chapters = chapters;
     addresses.finish(&mut built);
     engine::add_file(&mut built.files, Path::new(""));

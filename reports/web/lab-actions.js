@@ -1,0 +1,119 @@
+// What a reader can do to a node, a link or a message. The menu of a node has all of it, for the keyboard.
+
+/** The actions at one instant. Time stands still while their menu is open. */
+class Actions {
+  /** @param {Laboratory} lab @param {Experiment} experiment */
+  constructor(lab, { run, changes }) {
+    this.lab = lab;
+    this.run = run;
+    this.event = run.eventAt(lab.time);
+    this.state = run.stateAfter(this.event);
+    this.earlier = changes.faults.filter(({ at }) => at <= lab.time);
+  }
+
+  /** @param {Element} target */
+  offer(target) {
+    const value = (/** @type {string} */ name) => target.closest(`[data-${name}]`)?.getAttribute(`data-${name}`);
+    const name = value("name") ?? value("timer")?.split(" ")[0];
+    const ends = value("ends")?.split(" ");
+    const message = this.run.messageWithId(Number(value("message")));
+    if (name) showMenu(name, target, this.ofNode(name, target));
+    else if (message) this.inspect(message, target);
+    else if (ends) this.lab.act(this.linkAction(ends), ends);
+  }
+
+  /** @param {string} kind @param {string[]} values */
+  item(kind, values, text = WORDS.actions[kind]) {
+    return button(text, () => this.lab.act(kind, values), { "data-action": kind });
+  }
+
+  /** @param {string[]} ends */
+  linkAction(ends) {
+    return isCut(this.state, ends) ? "heal" : "cut";
+  }
+
+  /** @param {string} name @param {Element} target */
+  ofNode(name, target) {
+    const { run, event } = this;
+    const links = (/** @type {string} */ kind) => run.data.nodes
+      .filter((peer) => peer !== name && this.linkAction([name, peer]) === kind)
+      .map((peer) => this.item(kind, [name, peer], peer));
+    const timers = run.timersAfter(event).filter(({ node, canFire }) => canFire && node === name)
+      .map((timer) => this.item("fire", [name, timer.name], timer.label));
+    const messages = run.inFlight(event).filter(({ to }) => to === name).slice(0, ITEMS_MAX).map((message) =>
+      button(fill(WORDS.message, message.label, message.from, name), () => this.inspect(message, target), { "data-action": "inspect" }));
+    const first = [menuRow("", this.ofProcess(name)), menuRow(WORDS.request.title, this.requests(name))];
+    return [
+      ...(run.data.clients.includes(name) ? first.reverse() : first),
+      menuRow(WORDS.actions.fire, timers),
+      menuRow(WORDS.actions.cut, links("cut")),
+      menuRow(WORDS.actions.heal, links("heal")),
+      menuRow("", this.partitions(name)),
+      menuRow(WORDS.inFlight, messages),
+    ];
+  }
+
+  /** @param {string} name */
+  ofProcess(name) {
+    const last = this.earlier.findLast(({ kind, values }) => values[0] === name && /pause|resume|crash/.test(kind));
+    const kinds = { absent: ["start"], down: ["restart"], up: ["crash", last?.kind === "pause" ? "resume" : "pause"] };
+    return kinds[this.state.nodes[name].process].map((kind) => this.item(kind, [name]));
+  }
+
+  /** @param {string} name */
+  partitions(name) {
+    const ask = () => askForPartition(this.run.data.nodes, name, (side) => this.lab.act("partition", [side.join(",")]));
+    const isBroken = [...this.state.faults.values()].some(({ sides, cut }) => cut || sides.length);
+    return [
+      this.item("partition", [name], WORDS.actions.isolate),
+      button(WORDS.actions.partition, ask, { id: "partition" }),
+      ...(isBroken ? [this.item("reconnect", [])] : []),
+    ];
+  }
+
+  /** @param {string} name */
+  requests(name) {
+    const sent = this.earlier.filter(({ kind, values }) => kind === "request" && values[1].includes('"value"'));
+    const examples = this.lab.operations.map((example) => withLaterValue(example, sent.length));
+    const { clients } = this.run.data;
+    if (!examples.length || !clients.includes(name)) return [];
+    const ask = () => askForRequest([...new Set([name, ...clients])], examples, (client, operation) =>
+      this.lab.act("request", [client, writeOperation(operation)]));
+    const items = examples.map((example) => this.item("request", [name, writeOperation(example)], operationText(example)));
+    return [...items, button(WORDS.actions.request, ask, { id: "request" })];
+  }
+
+  /** @param {Message} message @param {Element} target */
+  inspect({ label, from, to, kind, sent, isLost, body }, target) {
+    const drop = () => this.lab.act("drop", [from, to, kind], Math.max(0, this.run.times[sent] - 1));
+    showMenu(fill(WORDS.message, label, from, to), target, [
+      menuRow("", isLost ? [] : [button(WORDS.actions.drop, drop, { "data-action": "drop" })]),
+      body.fields ? MessageCard.table(body.fields, this.run.data.nodes) : html("p", {}, WORDS.card.noFields),
+    ]);
+  }
+}
+
+/** Each write has a new value, so that a read shows whose it returns.
+ * @param {Operation} operation @param {number} writes @returns {Operation} */
+function withLaterValue(operation, writes) {
+  const [[name, values]] = Object.entries(operation);
+  if (typeof values === "string" || typeof values.value !== "number") return operation;
+  return { [name]: { ...values, value: values.value + writes } };
+}
+
+/** @param {string} title @param {HTMLElement[]} items */
+function menuRow(title, items) {
+  return items.length ? html("p", { class: "row", role: "group", "aria-label": title }, title && html("small", {}, title), ...items) : "";
+}
+
+/** A dialog beside an element. A choice closes it, and so does a click outside.
+ * @param {string} title @param {Element} target @param {(HTMLElement | string)[]} rows */
+function showMenu(title, target, rows) {
+  const { right, top } = target.getBoundingClientRect();
+  const menu = withAttributes(showDialog(title, html("div", {}, ...rows)), { class: "menu" });
+  menu.style.left = `${Math.max(8, Math.min(right + 16, innerWidth - menu.offsetWidth - 8))}px`;
+  menu.style.top = `${Math.max(8, Math.min(top, innerHeight - menu.offsetHeight - 8))}px`;
+  menu.addEventListener("click", ({ target }) => {
+    if (target === menu || target instanceof HTMLButtonElement) menu.close();
+  }, { capture: true });
+}

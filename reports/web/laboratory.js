@@ -1,0 +1,283 @@
+// The laboratory: its controls, its clock and its link. It is a page of a site, and "What if?" of a player.
+
+/** The next part of a run is simulated when this little of it is left, in nanoseconds. */
+const RESERVE = 300e6;
+
+class Laboratory {
+  board = new Board();
+  /** @type {Experiment | undefined} */
+  experiment;
+  /** An example of each request. @type {Operation[]} */
+  operations = [];
+  time = 0;
+  /** The latest time that the reader has seen. */
+  reached = 0;
+  isPlaying = false;
+  /** True while a pointer is down: a new frame would replace what it is about to click. */
+  isHeld = false;
+  /** The simulation whose result is awaited. @type {Promise<Experiment> | undefined} */
+  pending;
+  animation = 0;
+  title = html("h1", {}, WORDS.lab.title);
+  system = html("select", { id: "system", "aria-label": WORDS.lab.system });
+  play = button(WORDS.commands.play, () => this.setPlaying(!this.isPlaying), { id: "running" });
+  scrubber = html("input", { id: "time", type: "range", min: 0, step: "any", "aria-label": WORDS.lab.time });
+  clock = html("span", { id: "clock" });
+  /** The logarithm of a factor. */
+  speed = html("input", { id: "pace", type: "range", min: -3, max: 4, value: 0 });
+  skips = html("input", { id: "skips", type: "checkbox" });
+  settings = html("div", { id: "settings" });
+  rules = html("section", { id: "rules" });
+  notice = html("p", { id: "remark", role: "status" });
+
+  /** @param {LabData} data @param {RunData[]} lessons The runs of the player, if the page has one. */
+  constructor(data, lessons) {
+    const { board } = this;
+    this.data = data;
+    this.lessons = lessons;
+    this.system.append(...data.systems.map(({ title, protocol }) => new Option(title, protocol)));
+    const leave = button(WORDS.lab.leave, () => navigate(`${writePosition(player.position)}`), { id: "toLesson" });
+    this.element = html("div", { id: "lab", role: "main" },
+      html("div", { id: "top" }, this.title, lessons.length ? leave : this.system),
+      html("div", { id: "files" },
+        button(WORDS.lab.reset, () => this.reset(), { id: "reset" }),
+        button(WORDS.lab.edit, () => this.edit(this.experiment?.answer.scenario ?? ""), { id: "edit" }),
+        button(WORDS.lab.keep, () => this.experiment && showKeep(this.experiment, saveLink()), { id: "keep" })),
+      html("div", { id: "transport" }, this.play, this.scrubber, this.clock, labeled(WORDS.speeds.title, this.speed)),
+      this.notice, board.cluster, board.states,
+      html("section", { id: "latest" }, html("h2", {}, WORDS.lab.news), board.feed),
+      html("div", { id: "side" }, html("section", { id: "guarantees", tabindex: 0 }, board.verdict, board.guarantees), this.rules),
+      this.settings);
+    this.listen();
+  }
+
+  listen() {
+    this.system.addEventListener("change", () => navigate(`system=${this.system.value}`));
+    this.scrubber.addEventListener("input", () => this.seek(this.scrubber.valueAsNumber));
+    this.settings.addEventListener("change", ({ target }) => {
+      const { name, value } = /** @type {HTMLInputElement} */ (target);
+      if (target === this.skips) this.change({ skipsLaterSteps: this.skips.checked });
+      else this.configure(name, value);
+    });
+    // After a click, the space bar stops the time, and does not turn the switch back.
+    this.rules.addEventListener("pointerup", () => setTimeout(() => {
+      for (const box of this.rules.querySelectorAll("input")) box.blur();
+    }));
+    this.board.cluster.addEventListener("pointerdown", () => (this.isHeld = true));
+    for (const type of ["pointerup", "pointercancel"]) addEventListener(type, () => setTimeout(() => (this.isHeld = false)));
+    this.element.addEventListener("click", ({ target }) => {
+      if (this.experiment && target instanceof Element) new Actions(this, this.experiment).offer(target);
+    });
+    addEventListener("keydown", (press) => this.isOpen && this.onKey(press));
+  }
+
+  /** @param {KeyboardEvent} press */
+  onKey(press) {
+    const target = /** @type {Element} */ (press.target);
+    const { times = [] } = this.experiment?.run ?? {};
+    if (target.closest("dialog, select, input:not(#time)") || press.ctrlKey || press.metaKey || press.altKey) return;
+    if (press.key === " " && !target.matches("button")) this.setPlaying(!this.isPlaying);
+    else if (press.key === "ArrowLeft") this.seek(times.findLast((time) => time < this.time) ?? 0);
+    else if (press.key === "ArrowRight") this.seek(times.find((time) => time > this.time) ?? this.time);
+    else return;
+    press.preventDefault();
+  }
+
+  get isOpen() {
+    return this.element.isConnected;
+  }
+
+  link() {
+    if (!this.experiment) return location.hash.slice(1);
+    const { origin, changes } = this.experiment;
+    return [origin.link, writeChanges(changes), `time=${this.time}`].filter(Boolean).join("&");
+  }
+
+  /** @param {URLSearchParams} query @returns {LabOrigin} */
+  originOf(query) {
+    const { lessons, data: { systems } } = this;
+    const scenario = query.get("scenario");
+    if (scenario !== null) return { scenario, link: `${new URLSearchParams({ scenario })}` };
+    const lesson = lessons.at(query.has("of") ? -1 : 0);
+    if (lesson) return { scenario: JSON.stringify(JSON.parse(lesson.scenario ?? ""), null, 2), link: query.has("of") ? "lab=1&of=1" : "lab=1" };
+    return new Setup(systems.find(({ protocol }) => protocol === query.get("system")) ?? systems[0], query).origin();
+  }
+
+  /** A link to a moment opens with the time stopped. @param {URLSearchParams} query */
+  async open(query) {
+    if (!this.isOpen) document.body.append(this.element);
+    const [origin, changes] = [this.originOf(query), readChanges(query)];
+    const usual = changes.faults.at(-1)?.at ?? (changes.past || (origin.setup?.system.opens ?? 0) * 1e6);
+    this.notice.textContent = WORDS.whatIf.running;
+    try {
+      if (!(await this.load(origin, changes, query.has("time") ? readTime(query, "time") : usual))) return;
+      const isAtStart = !query.has("time") && !changes.faults.length;
+      const isInSight = this.board.cluster.getBoundingClientRect().bottom > 0;
+      this.setPlaying(isAtStart && isInSight && !matchMedia("(prefers-reduced-motion: reduce)").matches);
+      if (changes.faults.length < query.getAll("if").length) this.notice.textContent = WORDS.whatIf.damaged;
+    } catch (error) {
+      this.report(error);
+      if (query.has("scenario")) this.edit(origin.scenario).report(/** @type {EngineError} */ (error));
+    }
+  }
+
+  close() {
+    this.setPlaying(false);
+    this.pending = this.experiment = undefined;
+    this.element.remove();
+  }
+
+  /** Returns false if a later simulation has replaced this one.
+   * @param {LabOrigin} origin @param {Changes} changes @param {number} [time] Without it, the clock stays as it is. */
+  async load(origin, changes, time) {
+    const isNew = origin !== this.experiment?.origin;
+    const pending = (this.pending = Experiment.simulate(origin, changes, time ?? this.time));
+    try {
+      const experiment = await pending;
+      const { operations } = isNew ? await engine.ask({ operations: { scenario: origin.scenario } }) : this;
+      if (pending !== this.pending) return false;
+      this.operations = operations;
+      this.adopt(experiment, time);
+      if (isNew) this.showOrigin(experiment);
+      return true;
+    } finally {
+      if (pending === this.pending) this.pending = undefined;
+    }
+  }
+
+  /** @param {Experiment} experiment @param {number} [time] */
+  adopt(experiment, time) {
+    const { end } = experiment.run.data;
+    this.experiment = experiment;
+    experiment.origin.pace ??= end / AUTOMATIC.run;
+    if (time !== undefined) this.reached = this.time = Math.min(time, end);
+    setText(this.notice, experiment.notes());
+    this.board.load(experiment);
+    if (!this.isHeld) this.show();
+    saveLinkSoon();
+  }
+
+  /** @param {Experiment} experiment */
+  showOrigin({ origin: { setup }, changes, run }) {
+    const focused = document.activeElement?.id ?? "";
+    this.system.value = setup?.system.protocol ?? "";
+    this.title.textContent = setup ? WORDS.lab.title : run.data.title;
+    this.skips.checked = changes.skipsLaterSteps;
+    this.settings.replaceChildren(...(setup?.settings() ?? [html("label", {}, this.skips, WORDS.whatIf.skips)]));
+    this.rules.replaceChildren(...(setup?.rules((off) => this.configure("off", `${off}`)) ?? []));
+    document.getElementById(focused)?.focus({ preventScroll: true });
+  }
+
+  /** @param {unknown} error */
+  report(error) {
+    this.setPlaying(false);
+    this.notice.textContent = fill(WORDS.whatIf.failed, /** @type {Error} */ (error).message);
+    // The controls return to the settings that are running.
+    if (this.experiment) this.showOrigin(this.experiment);
+    for (const option of this.settings.querySelectorAll("option")) option.selected = option.defaultSelected;
+  }
+
+  /** @param {Partial<Changes>} further @param {number} [time] */
+  async change(further, time) {
+    if (!this.experiment) return;
+    const { origin, changes } = this.experiment;
+    await this.load(origin, { ...changes, ...further }, time).catch((error) => this.report(error));
+  }
+
+  /** @param {string} kind @param {string[]} values @param {number} [at] By default, right after the present. */
+  async act(kind, values, at) {
+    // A second click must not replace the first one.
+    while (this.pending) await new Promise(requestAnimationFrame);
+    if (!this.experiment) return;
+    const now = this.time + 1;
+    const fault = { kind, values, at: at ?? now };
+    this.board.announce(fault, this.experiment.run);
+    await this.change(this.experiment.with(fault, now), now);
+  }
+
+  /** A setting starts the cluster anew. @param {string} name @param {string} value */
+  configure(name, value) {
+    const query = new URLSearchParams(this.experiment?.origin.link);
+    query.set(name, value);
+    navigate(`${query}`);
+  }
+
+  reset() {
+    navigate(this.experiment?.origin.link ?? "lab=1");
+  }
+
+  /** @param {string} text */
+  edit(text) {
+    return new Editor(text, this.data.examples, async (scenario) => {
+      const played = saveLink();
+      if (!(await this.load(this.originOf(new URLSearchParams({ scenario })), NO_CHANGES, 0))) return;
+      // "Back" of the browser returns to what was played.
+      history.pushState(null, "", played);
+      saveLink();
+      this.setPlaying(true);
+    });
+  }
+
+  /** @param {number} time */
+  async seek(time) {
+    this.setPlaying(false);
+    this.time = Math.round(time);
+    this.show();
+    // The reader may move on while the events of a time are fetched.
+    for (let fetched = -1; !this.pending && fetched !== this.time && this.experiment?.omits(this.time); ) {
+      fetched = this.time;
+      await this.change({});
+    }
+  }
+
+  /** @param {boolean} isPlaying */
+  setPlaying(isPlaying) {
+    this.isPlaying = isPlaying;
+    setText(this.play, isPlaying ? WORDS.pause : WORDS.commands.play);
+    cancelAnimationFrame(this.animation);
+    if (isPlaying) this.nextFrame(performance.now());
+    else if (this.isOpen) saveLinkSoon();
+  }
+
+  /** @param {number} previous The time of the last frame. */
+  nextFrame(previous) {
+    this.animation = requestAnimationFrame((now) => {
+      this.nextFrame(now);
+      if (!this.experiment || this.pending || this.isHeld || document.querySelector("dialog")) return;
+      // A hidden page gets no frames; it continues where it was.
+      this.advance(this.experiment, (Math.max(0, Math.min(now - previous, 100)) / 1000) * 2 ** this.speed.valueAsNumber);
+    });
+  }
+
+  /** A system runs on and on. A scenario stops at its end, until the reader plays on.
+   * @param {Experiment} experiment @param {number} seconds */
+  advance(experiment, seconds) {
+    const { run, changes, origin: { setup, pace = 0 } } = experiment;
+    const { end } = run.data;
+    const isEndless = setup || changes.past;
+    if (this.time >= end - (isEndless ? RESERVE : 0)) return this.goOn(experiment);
+    this.time = Math.min(end, Math.ceil(advanceAutomatically(run, this.time, seconds, 0, pace * AUTOMATIC.run)));
+    if (experiment.omits(this.time)) this.change({});
+    else this.show();
+    if (this.time === end && !isEndless) this.setPlaying(false);
+  }
+
+  /** @param {Experiment} experiment */
+  goOn({ run: { data: { end } }, changes }) {
+    // A run that a limit of the simulator has stopped ends at the same time again.
+    if (end > changes.past && end < PAST_MAX) this.change({ past: end });
+    else {
+      this.setPlaying(false);
+      this.notice.textContent = WORDS.lab.limit;
+    }
+  }
+
+  show() {
+    const { experiment, time } = this;
+    this.reached = Math.max(this.reached, time);
+    const max = experiment && !experiment.origin.setup ? experiment.run.data.end : this.reached;
+    withAttributes(this.scrubber, { max, "aria-valuetext": clockText(time) }).valueAsNumber = time;
+    setText(this.clock, clockText(time));
+    this.board.show(time);
+  }
+}
