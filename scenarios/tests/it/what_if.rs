@@ -191,7 +191,7 @@ fn shorten_needs_a_known_timer_and_a_range_above_zero() {
         let steps = json!([{ "at": "1ms", "do": { "shorten": limit } }]);
         let request = json!({ "scenario": source("raft-elect"), "title": "t", "steps": steps });
         let answer = what_if::answer(&json!({ "futures": request }).to_string());
-        let answer: serde_json::Value = answer.parse().unwrap();
+        let answer: Value = answer.parse().unwrap();
         assert!(answer["error"].as_str().unwrap().contains(complaint), "{answer}");
     }
 }
