@@ -29,13 +29,11 @@ fn respell(model: Model, history: &mut ClientHistory, rng: &mut Rng) {
 }
 
 #[test]
-fn sampled_what_is_linearizable_passes_every_weaker_level() {
-    // `.ci/run thorough` runs the optimized test.
-    let seeds = if cfg!(debug_assertions) { 400 } else { 1_500 };
+fn what_is_linearizable_passes_every_weaker_level() {
     for model in Model::ALL {
         let mut passed = [0; Consistency::ALL.len()];
         let mut converged_nowhere = 0;
-        for seed in 0..seeds {
+        for seed in 0..1_500 {
             let mut history = random::history(model, seed, 4);
             respell(model, &mut history, &mut Rng::new(seed, RngPurpose::Workload, 1));
             let is_linearizable = linearizable(model, &history, STEPS).unwrap() == Verdict::Legal;
