@@ -1,4 +1,4 @@
-// The dialogs for the changes that need several values: a request and a partition.
+// The dialogs for the changes that need several values: a request, a command and a partition.
 
 /** Shows a form. `submit` is called with valid values.
  * @param {string} title @param {HTMLElement[]} content @param {string} verb
@@ -48,6 +48,22 @@ function askForRequest(clients, examples, send) {
       [input.name, input.type === "number" ? input.valueAsNumber : input.value]);
     const entered = typeof given === "string" ? inputs[0].value : Object.fromEntries(entries);
     send(client.value, { [name]: entered });
+  });
+}
+
+/** Asks for the arguments of a command. One that names a server is chosen from a list.
+ * @param {LabCommand} example @param {string[]} servers
+ * @param {(command: LabCommand) => unknown} send */
+function askForCommand(example, servers, send) {
+  const [[verb, given]] = Object.entries(example);
+  const inputs = Object.entries(given).map(([name, value]) => (servers.includes(`${value}`)
+    ? html("select", { name }, ...servers.map((it) => new Option(it, it, false, it === value)))
+    : argumentInput(name, value)));
+  const content = inputs.map((input) => labeled(WORDS.lab.commands[input.name], input));
+  showForm(WORDS.lab.commands[verb], content, WORDS.request.send, () => {
+    const entries = inputs.map(({ name, type, value }) =>
+      [name, type === "number" ? Number(value) : value]);
+    send({ [verb]: Object.fromEntries(entries) });
   });
 }
 

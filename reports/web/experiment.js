@@ -3,6 +3,12 @@
 /** A run goes on for at most an hour of simulated time. */
 const PAST_MAX = 3600e9;
 
+/** The engine returns more events than these before the requested time. */
+const COMPARED_EVENTS = 200;
+
+/** @type {Record<string, number>} */
+const NANOS_PER_UNIT = { ns: 1, us: 1e3, ms: 1e6, s: 1e9, m: 60e9, min: 60e9, h: 3600e9 };
+
 /** @type {Changes} */
 const NO_CHANGES = { faults: [], skipsLaterSteps: false, past: 0 };
 
@@ -21,15 +27,72 @@ function writeChanges({ faults, skipsLaterSteps, past }) {
   return [writeFaults(faults), skipsLaterSteps && "skip=1", past && `past=${past}`].filter(Boolean).join("&");
 }
 
+/** A duration of a scenario file, in nanoseconds; NaN for a rare form such as `1m30s`. */
+function readDuration(text = "0s") {
+  return Math.round(parseFloat(text) * NANOS_PER_UNIT[text.replace(/^[\d. ]+/, "")]);
+}
+
+/** By default, the window of random faults grows with the run, which would change the past.
+ * States the defaults of `ChaosFile::times`. @param {string} scenario */
+function withFixedChaos(scenario) {
+  try {
+    const file = JSON.parse(scenario);
+    const { chaos } = file;
+    if (!chaos || chaos.until || (chaos.search ?? "plain") !== "plain") return scenario;
+    const part = (/** @type {number} */ whole, /** @type {number} */ divisor) =>
+      Math.floor(whole / divisor / 1e6) * 1e6 || Math.ceil(whole / divisor);
+    const end = readDuration(file.duration);
+    chaos.from ??= `${part(end, 10)}ns`;
+    const from = readDuration(chaos.from);
+    chaos.until = `${from + 2 * part(end - from, 3)}ns`;
+    return Number.isNaN(end - from) ? scenario : JSON.stringify(file);
+  } catch {
+    // The engine reports the error with its line.
+    return scenario;
+  }
+}
+
+/** A scenario that ends with the millisecond of `time`, without what describes its whole run.
+ * @param {string} scenario @param {number} time */
+function scenarioUntil(scenario, time) {
+  const { expect, variants, figure, charts, ...file } = JSON.parse(scenario);
+  const millis = Math.floor(time / 1e6) + 1;
+  const steps = [];
+  let earliest = 0;
+  for (const { only, ...step } of file.steps ?? []) {
+    if (only && !only.includes(file.systems[0].name)) continue;
+    earliest = step.at ? readDuration(step.at) : earliest + readDuration(step.after);
+    if (earliest > time) continue;
+    const isOpen = (/** @type {string} */ length) => earliest + readDuration(length) > millis * 1e6;
+    if (isOpen(step.lasts)) delete step.lasts;
+    if (isOpen(step.do?.recover?.within)) delete step.do.recover.within;
+    steps.push({ ...step, may_miss: true });
+  }
+  for (const load of file.workload ?? []) {
+    if (readDuration(load.until) > time) delete load.until;
+  }
+  const isPast = (/** @type {{ at: string }} */ { at }) => readDuration(at) <= time;
+  return JSON.stringify({
+    ...file,
+    title: WORDS.lab.experiment,
+    lesson: WORDS.lab.experiment,
+    systems: [{ ...file.systems[0], expect: undefined }],
+    duration: `${millis}ms`,
+    operations: file.operations?.filter(isPast),
+    steps,
+  }, null, 2);
+}
+
 /** Never changes, so a simulation that fails leaves the page as it was. */
 class Experiment {
   /** The engine returns the events near `time`.
    * @param {LabOrigin} origin @param {Changes} changes @param {number} time */
   static async simulate(origin, changes, time) {
     const [code] = document.documentElement.lang.split("-");
+    const isChanged = changes.faults.length || changes.past;
     /** @type {PlayRequest} */
     const request = {
-      scenario: origin.scenario,
+      scenario: isChanged ? withFixedChaos(origin.scenario) : origin.scenario,
       steps: changes.faults.map(faultStep),
       skipsLaterSteps: changes.skipsLaterSteps,
       past: changes.past,
@@ -56,9 +119,40 @@ class Experiment {
 
   /** A change replaces those after the present. @param {Fault} fault @param {number} now @returns {Changes} */
   with(fault, now) {
-    const earlier = this.changes.faults.filter(({ at }) => at <= now);
-    const faults = [...earlier, fault].sort((one, other) => one.at - other.at);
-    return { ...this.changes, faults, past: Math.min(this.changes.past, now) };
+    const earlier = this.changesUntil(now);
+    const faults = [...earlier.faults, fault].sort((one, other) => one.at - other.at);
+    return { ...earlier, faults };
+  }
+
+  /** The part of an address that opens it at a time. @param {number} time */
+  link(time, changes = this.changes) {
+    return [this.origin.link, writeChanges(changes), `time=${time}`].filter(Boolean).join("&");
+  }
+
+  /** @param {number} time @returns {Changes} */
+  changesUntil(time) {
+    const faults = this.changes.faults.filter(({ at }) => at <= time);
+    return { ...this.changes, faults, past: Math.min(this.changes.past, time) };
+  }
+
+  /** The same run with its end right after `time`, if there is one: random faults and workloads
+   * depend on the duration, and some invariants are checked at the end. @param {number} time */
+  async until(time) {
+    const scenario = scenarioUntil(this.answer.scenario, time);
+    const short = await Experiment.simulate({ scenario, link: "" }, NO_CHANGES, time);
+    const whole = await Experiment.simulate(this.origin, this.changes, time);
+    const violated = (/** @type {Experiment} */ { answer }) => answer.guarantees
+      .map(({ violation }) => Boolean(violation && violation.at <= short.run.data.end)).join();
+    const isSame = short.recentPast(time) === whole.recentPast(time);
+    return isSame && violated(short) === violated(whole) ? short : undefined;
+  }
+
+  /** The last messages up to a time, for a comparison. @param {number} time */
+  recentPast(time) {
+    const { messages, times } = this.run;
+    const last = this.run.eventAt(time);
+    return messages.filter(({ sent }) => last - COMPARED_EVENTS < sent && sent <= last)
+      .map(({ sent, from, to, label }) => [times[sent], from, to, label]).join();
   }
 
   /** What the reader should know about the effects of the changes. */
@@ -73,5 +167,32 @@ class Experiment {
       timers.length && fill(WORDS.whatIf.shortened, timers.join(WORDS.list)),
       mayBlameTimer && WORDS.whatIf.firedEarly,
     ].filter(Boolean).join(" ");
+  }
+}
+
+/** Simulates the action that the reader points at, so that a long run is ready at the click. */
+class Prefetcher {
+  /** @type {{ origin: LabOrigin, key: string, result: Promise<Experiment> } | undefined} */
+  latest;
+  /** Counts the calls: of those that wait, only the last one is simulated. */
+  calls = 0;
+
+  /** @param {LabOrigin} origin @param {Changes} changes @param {number} time */
+  async prefetch(origin, changes, time) {
+    const call = ++this.calls;
+    await this.latest?.result.catch(() => {});
+    if (call === this.calls) this.simulate(origin, changes, time);
+  }
+
+  /** @param {LabOrigin} origin @param {Changes} changes @param {number} time */
+  simulate(origin, changes, time) {
+    const key = `${time} ${writeChanges(changes)}`;
+    this.calls++;
+    if (this.latest?.origin === origin && this.latest.key === key) return this.latest.result;
+    const result = Experiment.simulate(origin, changes, time);
+    this.latest = { origin, key, result };
+    // A failure is not kept, so that the next call tries again.
+    result.catch(() => this.latest?.result === result && (this.latest = undefined));
+    return result;
   }
 }

@@ -12,6 +12,7 @@ const ACTIONS = {
   drop: (from, to, kind) => ({ drop: { from, to, kind, count: 1 } }),
   fire: (node, timer) => ({ fire: { node, timer } }),
   request: (client, text) => ({ client: { client, operation: readOperation(text) } }),
+  admin: (node, text) => ({ admin: { node, command: readOperation(text) } }),
   partition: (side) => ({ partition: { groups: [side.split(","), ["rest"]] } }),
   reconnect: () => ({ heal: {} }),
 };
@@ -48,7 +49,9 @@ function readOperation(text) {
 function faultText({ kind, values }, run) {
   const [first, second] = values;
   const words = WORDS.faults[kind];
-  if (kind === "request") return fill(words, first, operationText(readOperation(second)));
+  if (kind === "request" || kind === "admin") {
+    return fill(words, first, operationText(readOperation(second)));
+  }
   if (kind === "partition") return fill(words, first.replaceAll(",", WORDS.list));
   return kind === "fire" ? fill(words, first, run.timerLabel(second)) : fill(words, ...values);
 }

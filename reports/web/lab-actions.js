@@ -3,9 +3,10 @@
 /** The actions at one instant. Time stands still while their menu is open. */
 class Actions {
   /** @param {Laboratory} lab @param {Experiment} experiment */
-  constructor(lab, { run, changes }) {
+  constructor(lab, { run, changes, origin }) {
     this.lab = lab;
     this.run = run;
+    this.commands = origin.setup?.system.commands ?? [];
     this.event = run.eventAt(lab.time);
     this.state = run.stateAfter(this.event);
     this.earlier = changes.faults.filter(({ at }) => at <= lab.time);
@@ -24,7 +25,11 @@ class Actions {
 
   /** @param {string} kind @param {string[]} values */
   item(kind, values, text = WORDS.actions[kind]) {
-    return button(text, () => this.lab.act(kind, values), { "data-action": kind });
+    const item = button(text, () => this.lab.act(kind, values), { "data-action": kind });
+    for (const type of ["pointerenter", "focus"]) {
+      item.addEventListener(type, () => this.lab.prefetch(kind, values));
+    }
+    return item;
   }
 
   /** @param {string[]} ends */
@@ -55,8 +60,8 @@ class Actions {
 
   /** @param {string} name */
   ofProcess(name) {
-    const last = this.earlier.findLast(({ kind, values }) => values[0] === name && /pause|resume|crash/.test(kind));
-    const kinds = { absent: ["start"], down: ["restart"], up: ["crash", last?.kind === "pause" ? "resume" : "pause"] };
+    const up = ["crash", isPaused(this.state.faults, name) ? "resume" : "pause"];
+    const kinds = { absent: ["start"], down: ["restart"], up };
     return kinds[this.state.nodes[name].process].map((kind) => this.item(kind, [name]));
   }
 
@@ -80,7 +85,18 @@ class Actions {
     const ask = () => askForRequest([...new Set([name, ...clients])], examples, (client, operation) =>
       this.lab.act("request", [client, writeOperation(operation)]));
     const items = examples.map((example) => this.item("request", [name, writeOperation(example)], operationText(example)));
-    return [...items, button(WORDS.actions.request, ask, { id: "request" })];
+    const commands = this.commands.map((example) => this.command(name, example));
+    return [...items, button(WORDS.actions.request, ask, { id: "request" }), ...commands];
+  }
+
+  /** @param {string} client @param {LabCommand} example */
+  command(client, example) {
+    const { nodes, clients } = this.run.data;
+    const servers = nodes.filter((name) => !clients.includes(name));
+    const ask = () => askForCommand(example, servers, (command) =>
+      this.lab.act("admin", [client, writeOperation(command)]));
+    const [verb] = Object.keys(example);
+    return button(`${WORDS.lab.commands[verb]}…`, ask, { "data-action": "admin" });
   }
 
   /** @param {Message} message @param {Element} target */

@@ -3,7 +3,8 @@
 /** The kinds of parts that are told as consequences. */
 const TOLD = new Set("caption crashed crashedWithLoss restarted fault faultEnded invoked ok failed unknown".split(" "));
 /** The changes for which the run has no sentence. */
-const UNTOLD = ["drop", "fire", "start"];
+const UNTOLD = ["drop", "fire", "start", "admin"];
+const OUTCOMES = ["ok", "failed", "unknown"];
 const NEWS_MAX = 30;
 /** The least width of a log entry in pixels. */
 const LAB_ENTRY_WIDTH = 48;
@@ -45,6 +46,9 @@ class Board {
   feed = html("ul", { id: "news", tabindex: 0, "aria-label": WORDS.lab.news });
   verdict = html("h2", { id: "verdict", "aria-live": "polite" });
   guarantees = html("ul");
+  /** The latest request, if it has not succeeded: that alone violates no invariant. */
+  unserved = html("p", { id: "unserved" });
+  stopped = html("p", { id: "stopped" }, WORDS.lab.stopped);
   /** @type {Experiment | undefined} */
   experiment;
   /** @type {Network | undefined} */
@@ -73,7 +77,7 @@ class Board {
   build(run) {
     const { nodes, clients } = run.data;
     this.network = new LabNetwork(run);
-    this.cluster.replaceChildren(this.network.element);
+    this.cluster.replaceChildren(this.network.element, this.stopped);
     this.network.legend.textContent = WORDS.lab.hint;
     this.cells = new Map([...nodes.filter((name) => !clients.includes(name)), ...clients].map((name) => [name, html("td")]));
     const rows = [...this.cells].map(([name, cell]) => html("tr", {},
@@ -90,8 +94,12 @@ class Board {
     if (event === this.described) return;
     this.described = event;
     this.tabulate(run, run.stateAfter(event));
-    this.feed.replaceChildren(...this.news.filter(({ at }) => at <= time).slice(-NEWS_MAX).reverse().map(newsItem));
-    this.judge(answer.guarantees, time);
+    const news = this.news.filter(({ at }) => at <= time);
+    this.feed.replaceChildren(...news.slice(-NEWS_MAX).reverse().map(newsItem));
+    const last = news.findLast(({ kind }) => OUTCOMES.includes(kind));
+    const isServed = !last || last.kind === "ok";
+    setText(this.unserved, isServed ? "" : `${clockText(last.at)} · ${last.text}`);
+    this.judge(answer.guarantees, time, run.data.end);
   }
 
   /** Tells a change at once, while the engine computes its consequences. @param {Fault} fault @param {Run} run */
@@ -111,25 +119,34 @@ class Board {
     this.states.style.setProperty("--entries", `${count}`);
     for (const [name, cell] of this.cells) {
       cell.replaceChildren(...nodeState(state.nodes[name], state.nodes[name], columns, run.data));
+      const look = tokenClass(state, name);
+      if (look === "paused") cell.firstElementChild?.prepend(html("b", {}, WORDS.processes.paused));
+      withAttributes(cell.parentElement ?? cell, { class: look });
+      cell.previousElementSibling?.setAttribute("style", hueStyle(state.nodes[name].epoch));
     }
   }
 
   /** The run is simulated ahead, so a violation counts only from its time on.
-   * @param {Guarantee[]} guarantees @param {number} time */
-  judge(guarantees, time) {
+   * @param {Guarantee[]} guarantees @param {number} time @param {number} end */
+  judge(guarantees, time, end) {
     const broken = guarantees.filter(({ violation }) => violation && violation.at <= time);
     const reasons = broken.map(({ title, violation }) => html("li", { class: "broken" },
       html("b", {}, `✕ ${violation?.isKnown ? fill(WORDS.lab.knownLimit, title) : title}`), " ", violation?.why ?? ""));
-    const others = guarantees.filter((it) => !broken.includes(it) ).map((it) => html("li", {}, guaranteeText(it)));
+    const others = guarantees.filter((it) => !broken.includes(it))
+      .map((it) => html("li", {}, guaranteeText(it, end)));
     setText(this.verdict, broken.length ? fill(WORDS.lab.violated, broken.length) : WORDS.lab.holds);
     this.verdict.classList.toggle("broken", broken.length > 0);
-    this.guarantees.replaceChildren(...reasons, ...others);
+    const hasDash = guarantees.some(({ status }) => status === "not-exercised");
+    const legend = hasDash ? html("li", {}, html("i", {}, WORDS.lab.unchecked)) : "";
+    this.guarantees.replaceChildren(...reasons, legend, ...others);
   }
 }
 
 /** A guarantee that is not violated. A dash marks one that has had nothing to check.
- * @param {Guarantee} guarantee */
-function guaranteeText({ title, status }) {
+ * @param {Guarantee} guarantee @param {number} end */
+function guaranteeText({ title, status, violation }, end) {
+  // Some are checked only at the end, which the clock of a running system never reaches.
+  if (violation?.at === end) return `? ${fill(WORDS.lab.violatedAtEnd, title, clockText(end))}`;
   if (status === "not-exercised") return `– ${title}`;
   if (status === "suspended" || status === "undecided") return `? ${fill(WORDS.statuses[status], title)}`;
   return `✓ ${title}`;

@@ -5,15 +5,37 @@ function downloadLink(name, type, text) {
   return html("a", { href: `data:${type},${encodeURIComponent(text)}`, download: name }, fill(WORDS.whatIf.save, name));
 }
 
+/** @param {Experiment} experiment @param {number} time */
+function showKeep(experiment, time) {
+  const ends = html("input", { id: "ends", type: "checkbox" });
+  ends.checked = 0 < time && time < experiment.run.data.end;
+  const choice = html("label", {}, ends, fill(WORDS.lab.endsAt, clockText(time)));
+  const content = html("div");
+  const update = async () => {
+    const { checked } = ends;
+    // A result that comes after the next click goes to an element that is no longer shown.
+    const kept = html("div", { id: "kept" }, WORDS.whatIf.running);
+    content.replaceChildren(kept);
+    const changes = checked ? experiment.changesUntil(time) : experiment.changes;
+    const { href } = new URL(`#${experiment.link(time, changes)}`, location.href);
+    const chosen = checked ? await experiment.until(time).catch(() => {}) : experiment;
+    kept.replaceChildren(chosen ? "" : html("p", { role: "status" }, WORDS.lab.staysWhole));
+    await appendFiles(kept, chosen ?? experiment, href);
+  };
+  ends.addEventListener("change", update);
+  showDialog(WORDS.lab.keepTitle, ends.checked ? choice : "", content).classList.add("wide");
+  update();
+}
+
 /** The figure is shown as an image, in which nothing of a stranger's scenario can run.
- * @param {Experiment} experiment @param {string} address */
-async function showKeep({ answer, request, run }, address) {
+ * @param {Element} parent @param {Experiment} experiment @param {string} address */
+async function appendFiles(parent, { answer, request, run }, address) {
   const link = html("input", { id: "address", readonly: "", value: address });
   link.addEventListener("focus", () => link.select());
   const files = html("p", { class: "row" }, downloadLink(answer.file, "application/json", answer.scenario));
   const command = html("p", {}, html("code", {}, `partitura ${answer.file}`), ` · ${fill(WORDS.digest, run.data.digest)}`);
   const preview = html("p", { role: "status" }, WORDS.whatIf.running);
-  showDialog(WORDS.lab.keepTitle, labeled(WORDS.lab.link, link), files, command, preview).classList.add("wide");
+  parent.append(labeled(WORDS.lab.link, link), files, command, preview);
   try {
     const { figure } = await engine.ask({ figure: { scenario: answer.scenario, lang: request.lang } });
     const save = files.appendChild(downloadLink("figure.svg", "image/svg+xml", figure));

@@ -5,6 +5,7 @@ const RESERVE = 300e6;
 
 class Laboratory {
   board = new Board();
+  prefetcher = new Prefetcher();
   /** @type {Experiment | undefined} */
   experiment;
   /** An example of each request. @type {Operation[]} */
@@ -36,17 +37,22 @@ class Laboratory {
     this.data = data;
     this.lessons = lessons;
     this.system.append(...data.systems.map(({ title, protocol }) => new Option(title, protocol)));
+    // A scenario from a link or from the editor is none of the systems.
+    this.system.append(html("option", { value: "", hidden: "" }, WORDS.lab.experiment));
     const leave = button(WORDS.lab.leave, () => navigate(`${writePosition(player.position)}`), { id: "toLesson" });
     this.element = html("div", { id: "lab", role: "main" },
       html("div", { id: "top" }, this.title, lessons.length ? leave : this.system),
       html("div", { id: "files" },
         button(WORDS.lab.reset, () => this.reset(), { id: "reset" }),
         button(WORDS.lab.edit, () => this.edit(this.experiment?.answer.scenario ?? ""), { id: "edit" }),
-        button(WORDS.lab.keep, () => this.experiment && showKeep(this.experiment, saveLink()), { id: "keep" })),
+        button(WORDS.lab.keep, () => this.keep(), { id: "keep" })),
       html("div", { id: "transport" }, this.play, this.scrubber, this.clock, labeled(WORDS.speeds.title, this.speed)),
       this.notice, board.cluster, board.states,
       html("section", { id: "latest" }, html("h2", {}, WORDS.lab.news), board.feed),
-      html("div", { id: "side" }, html("section", { id: "guarantees", tabindex: 0 }, board.verdict, board.guarantees), this.rules),
+      html("div", { id: "side" },
+        html("section", { id: "guarantees", tabindex: 0 },
+          board.verdict, board.unserved, board.guarantees),
+        this.rules),
       this.settings);
     this.listen();
   }
@@ -88,9 +94,12 @@ class Laboratory {
   }
 
   link() {
-    if (!this.experiment) return location.hash.slice(1);
-    const { origin, changes } = this.experiment;
-    return [origin.link, writeChanges(changes), `time=${this.time}`].filter(Boolean).join("&");
+    return this.experiment?.link(this.time) ?? location.hash.slice(1);
+  }
+
+  keep() {
+    saveLink();
+    if (this.experiment) showKeep(this.experiment, this.time);
   }
 
   /** @param {URLSearchParams} query @returns {LabOrigin} */
@@ -131,7 +140,7 @@ class Laboratory {
    * @param {LabOrigin} origin @param {Changes} changes @param {number} [time] Without it, the clock stays as it is. */
   async load(origin, changes, time) {
     const isNew = origin !== this.experiment?.origin;
-    const pending = (this.pending = Experiment.simulate(origin, changes, time ?? this.time));
+    const pending = (this.pending = this.prefetcher.simulate(origin, changes, time ?? this.time));
     try {
       const experiment = await pending;
       const { operations } = isNew ? await engine.ask({ operations: { scenario: origin.scenario } }) : this;
@@ -195,6 +204,14 @@ class Laboratory {
     await this.change(this.experiment.with(fault, now), now);
   }
 
+  /** @param {string} kind @param {string[]} values */
+  prefetch(kind, values) {
+    const { experiment } = this;
+    const at = this.time + 1;
+    if (!experiment || this.pending) return;
+    this.prefetcher.prefetch(experiment.origin, experiment.with({ kind, values, at }, at), at);
+  }
+
   /** A setting starts the cluster anew. @param {string} name @param {string} value */
   configure(name, value) {
     const query = new URLSearchParams(this.experiment?.origin.link);
@@ -233,6 +250,7 @@ class Laboratory {
   /** @param {boolean} isPlaying */
   setPlaying(isPlaying) {
     this.isPlaying = isPlaying;
+    this.board.stopped.hidden = isPlaying;
     setText(this.play, isPlaying ? WORDS.pause : WORDS.commands.play);
     cancelAnimationFrame(this.animation);
     if (isPlaying) this.nextFrame(performance.now());

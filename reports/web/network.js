@@ -77,10 +77,10 @@ class Network {
 
   /** @param {string} name @param {State} state @param {Timer[]} timers @param {number} time */
   node(name, { nodes, faults }, timers, time) {
-    const { process, roleClass, epoch } = nodes[name];
+    const { epoch } = nodes[name];
     const { x, y } = this.place(name);
     const r = this.nodeRadius * (this.run.data.clients.includes(name) ? 0.75 : 1);
-    const look = process === "up" ? roleClass.replace(" ", "-") : process;
+    const look = tokenClass({ nodes, faults }, name);
     const fontSize = Math.min(15, (3.6 * r) / Math.max(2.5, name.length));
     const side = this.run.sideOf(faults, name);
     const ownFault = [...faults.values()].find(({ node }) => node === name);
@@ -92,7 +92,7 @@ class Network {
         svg("circle", { r }),
         svg("text", { y: fontSize * 0.35, "font-size": fontSize }, name)),
       side ? this.badge(String.fromCharCode(65 + Number(side)), r, r) : "",
-      ownFault ? this.badge("!", -r, r) : "");
+      ownFault ? this.badge(look === "paused" ? "II" : "!", -r, r) : "");
   }
 
   /** @param {string} sign @param {number} x @param {number} radius */
@@ -104,7 +104,8 @@ class Network {
 
   /** The role and the epoch, on the outer side of a node. @param {string} name @param {State} state */
   role(name, state) {
-    const { process, role, epoch } = state.nodes[name];
+    const { role, epoch } = state.nodes[name];
+    const process = isPaused(state.faults, name) ? "paused" : state.nodes[name].process;
     const { epochSign } = this.run.data;
     const { x, y } = this.place(name);
     const numbered = epochSign && epoch ? `${role} · ${epochSign}${epoch}` : role;
@@ -176,6 +177,13 @@ class Network {
     this.taken.push(box);
     return [svg("text", { x: box.x, y: box.y + 4, ...attributes }, text)];
   }
+}
+
+/** @param {State} state @param {string} name */
+function tokenClass({ nodes, faults }, name) {
+  const { process, roleClass } = nodes[name];
+  if (process !== "up") return process;
+  return isPaused(faults, name) ? "paused" : roleClass.replace(" ", "-");
 }
 
 /** An estimate: measuring in each frame would be slow. @param {string} text */

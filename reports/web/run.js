@@ -55,6 +55,12 @@ function isCut({ faults }, ends) {
     && ends.every((end) => end === cut.from[0] || end === cut.to[0]));
 }
 
+/** A fault has no kind in the data of a run, so its sentence identifies a pause.
+ * @param {State["faults"]} faults @param {string} name */
+function isPaused(faults, name) {
+  return [...faults.values()].some(({ text }) => text === fill(WORDS.faults.pause, name));
+}
+
 /** The state is kept at every so many events. */
 const CHECKPOINT_EVERY = 500;
 

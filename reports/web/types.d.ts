@@ -222,7 +222,11 @@ interface LabSystem {
   opens: number;
   writes: number;
   rules: LabRule[];
+  commands?: LabCommand[];
 }
+
+/** An example of a command that a step `admin` gives to a client. */
+type LabCommand = Record<string, Record<string, string | number>>;
 
 /** A mutant or settings switch a rule off. `player` is the address of its lesson. */
 interface LabRule { title: string; text: string; player: string; mutant: string | null; config: Record<string, unknown> }

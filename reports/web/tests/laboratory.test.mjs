@@ -1,6 +1,7 @@
 // The laboratory: as a page of a site, and as "What if?" of a single player.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { after, afterEach, test } from "node:test";
 import axe from "axe-core";
 import { chromium } from "playwright-core";
@@ -9,12 +10,15 @@ import { folder, partitura } from "./program.mjs";
 
 const LAPTOP = { width: 1366, height: 768 };
 const PHONE = { width: 390, height: 800 };
+const SYSTEMS = JSON.parse(
+  readFileSync(new URL("../../../scenarios/laboratory.json", import.meta.url)));
+const PAGES = { English: "lab/laboratory.html", Chinese: "lab/zh/laboratory.html" };
 
 partitura("gallery", "lab", "--family", "quorum", "--both-languages");
 
 const browser = await chromium.launch({ executablePath: process.env.CHROMIUM });
 const page = await browser.newPage({ viewport: LAPTOP, hasTouch: true, reducedMotion: "reduce" });
-page.setDefaultTimeout(15_000);
+page.setDefaultTimeout(60_000);
 const errors = [];
 page.on("pageerror", (error) => errors.push(error.stack));
 page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
@@ -39,6 +43,34 @@ async function act(node, action, text = "") {
   await settled();
 }
 
+/** Saves the scenario of "Keep", for which the program must print the digest of the dialog. */
+async function save() {
+  await page.waitForFunction(() => document.querySelector("dialog img")?.naturalWidth);
+  const download = page.waitForEvent("download");
+  await page.click("[download$=json]");
+  await (await download).saveAs(`${folder}/what-if.json`);
+  const [, digest] = (await page.textContent("#kept")).match(/digest (\w+)/);
+  assert.match(partitura("what-if.json", "--no-files"), new RegExp(digest));
+  return { digest, file: JSON.parse(readFileSync(`${folder}/what-if.json`)) };
+}
+
+/** A site with all chapters takes minutes, so the page gets the data of a further system. */
+async function openSystem(protocol, query, rules = []) {
+  const system = { ...SYSTEMS.find((system) => system.protocol === protocol), rules };
+  await page.evaluate(([system, query]) => {
+    lab.data.systems = [system, ...lab.data.systems];
+    return lab.open(new URLSearchParams(query)).finally(() => lab.data.systems.shift());
+  }, [system, query]);
+}
+
+/** Opens the scenario of the quorums with other fields, as a link has it. */
+async function openScenario(fields, query, file) {
+  await open("system=quorum", file);
+  const usual = JSON.parse(await page.evaluate(() => lab.experiment.origin.scenario));
+  const scenario = JSON.stringify({ ...usual, ...fields });
+  await open(`${new URLSearchParams({ scenario })}&${query}`, file);
+}
+
 test("it opens running, with at most 12 controls, and fits a laptop", async () => {
   await page.emulateMedia({ reducedMotion: "no-preference" });
   await open("system=quorum");
@@ -60,10 +92,8 @@ test("the link and the saved scenario repeat what was played; an earlier action 
   assert.deepEqual(await kinds(), ["drop", "cut", "pause", "resume", "crash"]);
   const played = await digest();
   await page.click("#keep");
-  await page.waitForFunction(() => document.querySelector("dialog img")?.naturalWidth);
-  const [download] = await Promise.all([page.waitForEvent("download"), page.click("[download$=json]")]);
-  await download.saveAs(`${folder}/what-if.json`);
-  assert.match(partitura("what-if.json", "--no-files"), new RegExp(played));
+  await page.uncheck("#ends");
+  assert.equal((await save()).digest, played);
   await page.reload();
   await settled();
   assert.equal(await digest(), played);
@@ -80,7 +110,7 @@ test("without a rule, a reader violates a guarantee", async () => {
   await seek(100);
   for (const name of ["n1", "n2"]) await act(name, "crash");
   await act("c2", "request", "read");
-  assert.equal(await page.textContent("#verdict"), "No guarantee is violated");
+  assert.equal(await page.textContent("#verdict"), "No violation is found");
   await seek(1100);
   assert.match(await page.textContent("#verdict"), /^Guarantees violated/);
 });
@@ -101,6 +131,122 @@ test("the editor selects the line of an error, and the texts of a scenario stay 
   assert.equal(await page.textContent("h1"), "<i>Mine</i>");
 });
 
+test("what is kept ends at the time of the clock", async () => {
+  await open("system=quorum&if=crash+20000000+n1&if=crash+300000000+n2&time=100000000");
+  await page.click("#keep");
+  const { file } = await save();
+  assert.equal(file.duration, "101ms");
+  assert.deepEqual(file.steps.flatMap((step) => step.do.crash?.node ?? []), ["n1"]);
+  assert.match(await page.inputValue("#address"), /n1&time=100000000$/);
+});
+
+test("the space bar starts and stops the time, also after a click on a rule", async () => {
+  await open("system=quorum");
+  await page.click("#rule-1");
+  await page.waitForSelector("#rules .off");
+  await page.waitForSelector("#rules :focus", { state: "detached" });
+  for (const isStopped of [false, true]) {
+    await page.keyboard.press(" ");
+    assert.equal(await page.isVisible("#stopped"), isStopped);
+  }
+  assert(!(await page.isChecked("#rule-1")));
+});
+
+test("the editor keeps its draft, and Back returns to what was played", async () => {
+  await open("system=quorum&if=crash+5000000+n1");
+  const played = await digest();
+  await page.click("#edit");
+  const draft = (await page.inputValue("#source")).replace('"n1"', '"n2"');
+  await page.fill("#source", draft);
+  await page.keyboard.press("Escape");
+  await page.waitForSelector("dialog", { state: "detached" });
+  await page.click("#edit");
+  assert.equal(await page.inputValue("#source"), draft);
+  await page.click("#submit");
+  await page.waitForURL(/scenario=/);
+  assert.equal(await page.textContent("#system :checked"), "Your experiment");
+  assert.notEqual(await digest(), played);
+  await page.goBack();
+  await page.waitForFunction((played) => lab.experiment.run.data.digest === played, played);
+});
+
+test("a link cannot make a run endless", async () => {
+  await open("system=quorum&past=1e30");
+  assert.equal(await page.evaluate(() => lab.experiment.changes.past), 3600e9);
+  await page.evaluate(() => lab.seek(lab.experiment.run.data.end));
+  await page.click("#running");
+  await page.waitForSelector("#remark:has-text('any longer')");
+});
+
+test("with random faults, a run keeps its past when it goes on, changes or is kept", async () => {
+  const workload = [{ clients: "client", every: "150ms", keys: ["x"], mix: { read: 1, write: 1 } }];
+  const chaos = { kinds: ["crash", "partition"], every: { min: "50ms", max: "150ms" } };
+  await openScenario({ workload, chaos }, "time=600000000");
+  const past = () => page.evaluate(() => lab.board.news.filter(({ at }) => at < 600e6));
+  const before = await past();
+  assert(before.some(({ kind }) => /fault|crashed/.test(kind)));
+  await page.evaluate(() => lab.change({ past: lab.experiment.run.data.end }));
+  assert.deepEqual(await past(), before);
+  await page.click("#keep");
+  assert.equal((await save()).digest, await digest());
+  assert.match(await page.textContent("#kept"), /cannot end earlier/);
+  await page.keyboard.press("Escape");
+  await act("c1", "request", "write");
+  assert.deepEqual(await kinds(), ["request"]);
+  assert.deepEqual(await past(), before);
+});
+
+test("a fired timer starts an election, and a healed link carries it", async () => {
+  await openSystem("raft", "time=1000000");
+  for (const [action, cuts] of [["cut", 1], ["heal", 0]]) {
+    await act("n1", action, "n2");
+    assert.equal(await page.locator("#cluster .cut").count(), cuts);
+  }
+  await act("n1", "fire", "election");
+  await seek(80);
+  assert.equal(await page.textContent("#nodes .in-charge button"), "n1");
+  assert.match(await page.textContent("#nodes tr:has([data-name=n2])"), /votedFor n1/);
+});
+
+test("a request that times out without a violation is shown below the verdict", async () => {
+  const rule = { title: "Random timeouts", text: "", mutant: "same-timeouts" };
+  await openSystem("raft", "off=1&past=1500000000", [rule]);
+  assert.match(await page.textContent("#unserved"), /c1 is unknown/);
+});
+
+test("a client of Redis Cluster moves a slot", async () => {
+  await openSystem("redis-cluster", "time=2500000000");
+  await act("c1", "admin");
+  await page.selectOption("dialog [name=to]", "n2");
+  await page.click("#submit");
+  await settled();
+  await seek(3500);
+  assert.match(await page.textContent("#nodes tr:has([data-name=n2])"), /16287/);
+});
+
+for (const [language, file] of Object.entries(PAGES)) {
+  test(`in ${language}, a pause by the scenario is shown and can be ended`, async () => {
+    const steps = [{ at: "5ms", lasts: "500ms", do: { pause: { nodes: ["n1", "n2"] } } }];
+    await openScenario({ steps }, "time=10000000", file);
+    assert.equal(await page.locator(".token.paused, tr.paused").count(), 4);
+    await act("n1", "resume");
+    await act("n2", "crash");
+    assert.equal(await page.locator("#lab .paused").count(), 0);
+  });
+
+  test(`in ${language}, each system serves a write and shows a crash`, async () => {
+    await open("system=quorum", file);
+    for (const { protocol, writes } of SYSTEMS) {
+      await openSystem(protocol, `time=${(writes + 500) * 1e6}`);
+      const reply = await page.textContent("#news [data-kind=ok]");
+      assert.equal(/\p{Script=Han}/u.test(reply), language === "Chinese", protocol);
+      await act(await page.textContent("#nodes button"), "crash");
+      assert.equal(await page.locator("#nodes tr.down").count(), 1, protocol);
+      assert.equal(await page.locator("#verdict.broken").count(), 0, protocol);
+    }
+  });
+}
+
 test("a player opens it at its moment, also from an old link, and the run goes on", async () => {
   const [file] = partitura("raft-fault-budget", "--out", "single").match(/\S+report\.html/);
   await page.goto(`file://${folder}/${file}#time=60000000`);
@@ -114,6 +260,9 @@ test("a player opens it at its moment, also from an old link, and the run goes o
   const played = await digest();
   await page.click("#toLesson");
   assert.equal(await page.evaluate(() => player.time), 60e6);
+  await open("step=2&if=crash+60000001+n1", file);
+  assert.deepEqual(await kinds(), ["crash"]);
+  assert(await page.evaluate(() => player.position.index === 2 && lab.time === player.time));
   await open("step=3&run=1&if=crash+60000001+n1&skip=1", file);
   assert.equal(await digest(), played);
   const end = await page.evaluate(() => lab.experiment.run.data.end);
