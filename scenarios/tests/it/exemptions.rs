@@ -166,6 +166,22 @@ fn a_missing_sentinel_is_no_excuse_if_the_recovery_has_not_taken_the_quorum() {
 }
 
 #[test]
+fn a_bug_with_the_symptom_of_a_known_limit_is_a_violation() {
+    let folder = Folder::new("exemptions-symptoms");
+    for (file, invariant, bug) in [
+        ("sentinel-master-moves-without-quorum", "failed-master-replaced", "overlook-silence"),
+        ("redis-full-sync-loop", "replicas-catch-up", "no-second-attempt"),
+    ] {
+        let mut run = read(&format!("tests/testdata/regressions/{file}.json"));
+        run["expect"] = json!({"exemptions": true});
+        folder.file("s.json", &run.to_string());
+        assert_result(&folder, "s.json", 0, &format!("! known limit {invariant}"));
+        let words = format!("s.json --mutant {bug}");
+        assert_result(&folder, &words, 1, &format!("✕ violated {invariant}"));
+    }
+}
+
+#[test]
 fn a_known_limit_does_not_hide_a_later_bug() {
     let folder = Folder::new("exemptions-later");
     let mut run = finding("zookeeper-two-holders");

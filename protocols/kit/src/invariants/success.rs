@@ -61,6 +61,16 @@ struct Attempts<'h> {
     /// Those without success since the last one that succeeded.
     failed: Vec<&'h OperationRecord>,
     last_success: Option<Instant>,
+    /// The begin and the reason of the last operation, if it has failed as it may without faults.
+    allowed_failure: Option<(Instant, &'static str)>,
+}
+
+/// How an operation counts.
+#[derive(Clone, Copy, Debug)]
+enum Attempt {
+    Success,
+    Failure,
+    AllowedFailure(&'static str),
 }
 
 fn attempts<'h, N: Recovers>(recovery: &Recovery<'h, N>) -> BTreeMap<Class, Attempts<'h>> {
@@ -70,28 +80,35 @@ fn attempts<'h, N: Recovers>(recovery: &Recovery<'h, N>) -> BTreeMap<Class, Atte
     let mut classes: BTreeMap<Class, Attempts<'h>> = BTreeMap::new();
     for record in &operations[first..] {
         let Some(ended) = &record.ended else { continue };
-        let has_succeeded = match ended.ending {
-            Ending::Ok(_) => true,
+        let attempt = match ended.ending {
+            Ending::Ok(_) => Attempt::Success,
             // Its client has not waited for as long as an operation can take.
             Ending::Unknown(_) if ended.at.since(record.invoked_at) < patience => continue,
             Ending::Failed(reason) | Ending::Unknown(reason) => {
                 if N::may_fail(recovery, record, reason) {
-                    continue;
+                    Attempt::AllowedFailure(reason)
+                } else {
+                    Attempt::Failure
                 }
-                false
             }
         };
         let is_update = !matches!(record.operation, Operation::Read { .. });
         for key in record.operation.keys().map(Some).chain([None]) {
             let attempts = classes.entry(Class { is_update, key }).or_default();
-            if has_succeeded {
-                attempts.failed.clear();
-                attempts.last_success = attempts.last_success.max(Some(ended.at));
-            } else {
-                attempts.failed.push(record);
+            attempts.allowed_failure = None;
+            match attempt {
+                Attempt::Success => {
+                    attempts.failed.clear();
+                    attempts.last_success = attempts.last_success.max(Some(ended.at));
+                }
+                Attempt::Failure => attempts.failed.push(record),
+                Attempt::AllowedFailure(reason) => {
+                    attempts.allowed_failure = Some((record.invoked_at, reason));
+                }
             }
         }
     }
+    classes.retain(|_, attempts| !attempts.failed.is_empty() || attempts.last_success.is_some());
     classes
 }
 
@@ -169,7 +186,8 @@ impl<N: Recovers> Invariant<N> for OperationsSucceed<N> {
         let last_quarter = recovery.window.since + reply_limit(recovery);
         let shortfall = self.watch.shortfall(recovery.at);
         let mut early_failure = None;
-        for (class, Attempts { failed, last_success }) in attempts(recovery) {
+        let mut refusal = None;
+        for (class, Attempts { failed, last_success, allowed_failure }) in attempts(recovery) {
             let ends_well = failed.is_empty() && last_success >= Some(last_quarter);
             if ends_well || last_success >= Some(settled) {
                 self.exercised += 1;
@@ -179,15 +197,24 @@ impl<N: Recovers> Invariant<N> for OperationsSucceed<N> {
                     self.exercised += 1;
                     return Err(violation(recovery, class, &failed));
                 }
-                if last_success.is_none() || began >= Some(last_quarter) {
-                    early_failure = Some((class, failed));
+                if last_success.is_some() && began < Some(last_quarter) {
+                    continue;
+                }
+                match allowed_failure {
+                    // The early failures have ended, and more time would change nothing.
+                    Some((at, reason)) if at >= settled => {
+                        refusal = Some(format!("the last operations may fail: {reason}"));
+                    }
+                    Some(_) | None => early_failure = Some((class, failed)),
                 }
             } else if shortfall.is_some() && class.key.is_none() && last_success.is_none() {
                 early_failure = Some((class, failed));
             }
         }
         let Some((class, failed)) = early_failure else {
-            if let Some(shortfall) = shortfall {
+            if refusal.is_some() {
+                self.suspension = refusal;
+            } else if let Some(shortfall) = shortfall {
                 self.suspension = lack_of_evidence(recovery, shortfall)?;
             }
             return Ok(());

@@ -46,6 +46,7 @@ impl Precondition<RedisNode> for Overflows {
             self.is_looping(one.replica, recovery) || all.iter().any(|it| it.replica == one.master)
         };
         let is_slow = snapshot_time(recovery) > SNAPSHOT_MIN;
-        (is_slow && all.iter().all(is_explained)).then_some(SYNC_LOOP)
+        let has_loop = all.iter().any(|one| self.is_looping(one.replica, recovery));
+        (is_slow && has_loop && all.iter().all(is_explained)).then_some(SYNC_LOOP)
     }
 }

@@ -258,6 +258,8 @@ pub(super) fn printed(
                     UNDECIDED,
                     if is_unfinished && !swept.is_interrupted { next } else { "" },
                 )
+            } else if code == MET && one.unrecovered_seeds().is_some() {
+                verdict_of(code, "apart from the seeds that did not recover")
             } else {
                 verdict_of(code, "`--detail full` lists each invariant")
             };

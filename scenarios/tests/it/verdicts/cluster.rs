@@ -53,6 +53,27 @@ fn a_known_limit_does_not_hide_a_mutant_in_the_same_run() {
     assert_result(&folder, "s.json --mutant vote-again-at-once", 1, why);
 }
 
+const TWO_KEYS: &str = concat!(
+    "--set operations=",
+    r#"[{"at":"0ms","client":"c1","operation":{"write":{"key":"{b}1","value":1}}},"#,
+    r#"{"at":"0ms","client":"c2","operation":{"write":{"key":"{b}2","value":2}}}]"#
+);
+
+#[test]
+fn a_slot_that_a_failover_takes_back_does_not_excuse_keys_that_were_left_behind() {
+    let folder = with_case("failover-undoes-migration");
+    let words = format!("s.json {TWO_KEYS} --set steps.1.at=245ms");
+    assert_result(&folder, &words, 0, "takes the slot back");
+    let words = format!("{words} --mutant close-early");
+    assert_result(&folder, &words, 1, "✕ violated resharding-keeps-keys");
+}
+
+#[test]
+fn a_successor_may_delete_the_keys_that_its_former_master_has_moved() {
+    let words = format!("s.json {TWO_KEYS} --seed 647 --detail full");
+    assert_result(&with_case("failover-undoes-migration"), &words, 0, "held resharding-keeps-keys");
+}
+
 /// The facts and the flags of each of these mutants are consistent with its decision.
 #[test]
 fn a_decision_is_judged_by_messages_disks_and_time() {

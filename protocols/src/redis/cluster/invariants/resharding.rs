@@ -97,6 +97,14 @@ impl ReshardingKeepsKeys {
             })
     }
 
+    /// A master that does not know of its successor yet still moves the keys that both have.
+    fn move_of(&self, node: NodeId, key: Key) -> Option<&Moved> {
+        self.moved.get(&(node, key)).or_else(|| {
+            let (predecessor, _) = self.successors.get(node.index())?.replaced.as_ref()?;
+            self.moved.get(&(*predecessor, key))
+        })
+    }
+
     fn check(
         &mut self,
         owner: NodeId,
@@ -108,7 +116,7 @@ impl ReshardingKeepsKeys {
         let mut rewritten = Vec::new();
         for (key, item) in items.iter().filter(|(key, _)| keys.get(*key).is_none()) {
             self.exercised += 1;
-            match self.moved.get(&(look.node, *key)) {
+            match self.move_of(look.node, *key) {
                 Some(moved) if moved.item == *item || moved.old_copy == Some(*item) => {}
                 Some(Moved { old_copy: Some(_), .. }) => rewritten.push(slot_of(*key)),
                 _ => never_moved.push(slot_of(*key)),

@@ -66,6 +66,8 @@ pub struct FailedMasterReplaced {
     promotions: VecMap<NodeId, Instant>,
     /// The nodes that the last recovery has left out.
     left_out: Vec<NodeId>,
+    /// For each Sentinel, the number of those from which no fault has kept it in the last recovery.
+    in_reach: VecMap<NodeId, usize>,
     /// Whether an administrator has sent `SENTINEL RESET`.
     has_reset: bool,
     exercised: u64,
@@ -84,12 +86,13 @@ impl FailedMasterReplaced {
         !self.has_reset && (majority(all)..majority(voters)).contains(&running)
     }
 
-    /// Returns `true` if the Sentinels are a quorum only with those outside the recovery.
-    fn leaves_out_quorum(&self, end: &End<'_, RedisNode>) -> bool {
+    /// Returns `true` if a Sentinel has noticed the failure, and has a quorum only with those
+    /// from which a fault keeps it.
+    fn lacks_quorum(&self, end: &End<'_, RedisNode>, waiting: &Sentinel) -> bool {
         let all = sentinels(end.node_list()).count();
-        let in_core = sentinels(end.node_list()).filter(|id| !self.left_out.contains(id)).count();
-        let quorum = quorum(end.config());
-        in_core < quorum && quorum <= all
+        let in_reach = self.in_reach.get(&waiting.id).copied().unwrap_or(all);
+        let quorum = quorum(&settings(end, waiting));
+        waiting.master().is_down() && in_reach < quorum && quorum <= all
     }
 
     /// Returns `true` if the master has been silent, down or loading for longer than a failover
@@ -222,6 +225,12 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
     fn recovery(&mut self, recovery: &Recovery<'_, RedisNode>) -> Result<(), Violation> {
         let nodes = recovery.node_list().ids();
         self.left_out = nodes.filter(|id| !recovery.window.core.contains(id)).collect();
+        for own in sentinels(recovery.node_list()) {
+            let is_in_reach = |other: &NodeId| {
+                *other == own || recovery.is_well(*other) && recovery.are_connected(own, *other)
+            };
+            self.in_reach.insert(own, sentinels(recovery.node_list()).filter(is_in_reach).count());
+        }
         Ok(())
     }
 
@@ -282,7 +291,7 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         if has_moved && exclusions.is_some() && is_proved() {
             return Err(violation.exempt_if(true, MOVED));
         }
-        if has_moved && self.leaves_out_quorum(end) {
+        if has_moved && self.lacks_quorum(end, sentinel) {
             return Err(violation.exempt_if(true, MOVED_WITHOUT_QUORUM));
         }
         if self.left_out.contains(&sentinel.master().node) && self.lacks_replica && is_proved() {
