@@ -5,7 +5,7 @@ use std::ops::Range;
 use sim_engine::{EventKind, Instant, NodeId, StoryEvent, TraceEvent, UsualStory};
 
 use super::scene::{Fate, Message, Scene};
-use super::script;
+use super::{script, words};
 use crate::sort::Sort;
 
 /// A fact of a usual story.
@@ -102,10 +102,21 @@ fn first_in<'a>(
         let most = fitting.iter().map(|event| weight(event)).max();
         let mut fitting = fitting.into_iter().filter(|event| Some(weight(event)) == most);
         let of_same_node = next.and_then(|next| fitting.clone().rfind(|it| it.node == next.node));
-        found.extend(of_same_node.or_else(|| fitting.next()).map(|fact| (fact, declared)));
+        // A vote for the winner says more than an earlier one for a loser.
+        let about_that_node = || fitting.clone().find(|it| names(it, next.and_then(|it| it.node)));
+        let related = of_same_node.or_else(about_that_node);
+        found.extend(related.or_else(|| fitting.next()).map(|fact| (fact, declared)));
     }
     found.reverse();
     found
+}
+
+/// True if the caption of a fact names a node.
+fn names(event: &TraceEvent, node: Option<NodeId>) -> bool {
+    let (EventKind::Fact(fact), Some(speaker), Some(node)) = (&event.what, event.node, node) else {
+        return false;
+    };
+    fact.caption.as_ref().is_some_and(|caption| words::named_in(caption, speaker).contains(&node))
 }
 
 impl Occurrence<'_> {

@@ -1,6 +1,6 @@
 //! What the nodes and clients of a cluster report.
 
-use sim_engine::{Detail, Duration, Mark, Meaning, NodeId, Topics};
+use sim_engine::{Caption, Detail, Duration, Mark, Meaning, NodeId, Topics};
 
 use crate::kit;
 use crate::redis::state::cluster::Slots;
@@ -299,8 +299,7 @@ pub enum ClusterFact {
     #[fact(
         weight = if *is_new { 88 } else { 10 },
         topics = REDIRECTS,
-        caption = "{from} replies MOVED {slot} {to}. {node} updates its slot map and repeats the \
-                   command there."
+        caption = Some(moved_caption(*slot, *from, *to, *is_new))
     )]
     Moved { slot: u32, from: NodeId, to: NodeId, is_new: bool },
     /// A client follows `ASK`.
@@ -366,4 +365,19 @@ impl ClusterFact {
     pub(super) fn emit(self, out: &mut Out) {
         out.emit(Fact::Cluster(self));
     }
+}
+
+fn moved_caption(slot: u32, from: NodeId, to: NodeId, is_new: bool) -> Caption {
+    let template = if is_new {
+        "{from} replies MOVED {slot} {to}. {node} updates its slot map and repeats the command \
+         there."
+    } else {
+        "{from} replies MOVED {slot} {to}. {node} repeats the command there."
+    };
+    let values = vec![
+        ("from", Detail::Node(from)),
+        ("slot", Detail::Number(slot.into())),
+        ("to", Detail::Node(to)),
+    ];
+    Caption { template, values }
 }

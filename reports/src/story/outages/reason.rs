@@ -69,6 +69,8 @@ impl Kind {
 }
 
 impl Reason {
+    pub(super) const IDLE: &'static str = "{node} is idle until its next operation";
+
     pub(super) fn new(kind: Kind, clause: impl Into<String>) -> Self {
         Self { kind, clause: clause.into(), caption: None, fault: None, setting: None }
     }
@@ -115,7 +117,7 @@ impl Reason {
     }
 
     pub(super) fn idle(scene: &Scene<'_>, client: NodeId) -> Self {
-        Self::of_node(scene, Kind::Wait, client, "{node} is idle until its next operation")
+        Self::of_node(scene, Kind::Wait, client, Self::IDLE)
     }
 
     pub(super) fn work() -> Self {

@@ -10,14 +10,14 @@ use super::reason::{Kind, Reason};
 use super::walk::Walk;
 use super::{Part, standstill};
 use crate::sort::Sort;
-use crate::story::{Fate, Message, Scene, StateSpan, Window, before};
+use crate::story::{Fate, Scene, StateSpan, Window, before};
 
 pub(super) const ALL_DOWN: &str = "{others} and {node} are down";
 const TICK: Duration = Duration::nanos(1);
 
 /// Cuts a part short where its reason does not hold, and gives that time another one.
 pub(super) fn check(walk: &Walk<'_, '_>, part: Part) -> Vec<Part> {
-    if !matches!(part.reason.kind, Kind::Fault | Kind::Blocked) {
+    if matches!(part.reason.kind, Kind::Work | Kind::Unknown) {
         return vec![part];
     }
     let checked = |span: Window| {
@@ -33,6 +33,7 @@ fn pieces(walk: &Walk<'_, '_>, part: &Part) -> Vec<Window> {
     let faults = walk.landmarks.hindrances.iter().flat_map(|fault| [fault.from, fault.to]);
     let cuts = faults.chain(new_leaders(walk, span).into_iter().map(|(_, at)| at));
     let cuts = cuts.chain(end_of_lack(walk, &part.reason));
+    let cuts = cuts.chain(busy_times(walk, &part.reason, span).flat_map(|it| [it.from, it.to]));
     let mut cuts: Vec<Instant> = cuts.filter(|at| (span.from..span.to).contains(at)).collect();
     cuts.extend([span.from, span.to]);
     cuts.order();
@@ -66,8 +67,24 @@ fn holds(walk: &Walk<'_, '_>, reason: &Reason, span: Window) -> bool {
             Some((_, lack)) => !has_new_owner(walk, reason, lack, span.from),
             None => true,
         },
-        Kind::Wait | Kind::Work | Kind::Unknown => true,
+        Kind::Wait => {
+            let waiting = reason.caption.as_ref().map(|(node, _)| *node);
+            let waiting = waiting.filter(|node| reason.subject() == Some(*node));
+            !waiting.is_some_and(is_down) && busy_times(walk, reason, span).next().is_none()
+        }
+        Kind::Work | Kind::Unknown => true,
     }
+}
+
+/// The operations during an interval, of the client that a reason calls idle.
+fn busy_times(walk: &Walk<'_, '_>, reason: &Reason, span: Window) -> impl Iterator<Item = Window> {
+    let ops = &walk.scene.ops;
+    let idle = reason.subject().filter(|_| reason.template() == Some(Reason::IDLE));
+    let begun = if idle.is_some() { ops.partition_point(|op| op.from < span.to) } else { 0 };
+    let own = ops[..begun].iter().rev().filter(move |op| Some(op.client) == idle);
+    own.map(|op| Window { from: op.from, to: op.end.map_or(Instant::NEVER, |(at, ..)| at) })
+        .take_while(move |busy| busy.to > span.from)
+        .filter(|busy| busy.from < busy.to)
 }
 
 /// True if a node that a lack asks for has taken over slots since its last report.
@@ -102,17 +119,17 @@ fn end_of_lack(walk: &Walk<'_, '_>, reason: &Reason) -> Option<Instant> {
     let mut own = scene.events_back_from(scene.trace.end).filter(|it| it.node == Some(*node));
     let report = own.find(|step| reports(scene, step, lack))?;
     let since = walk.rest().from.min(report.at);
-    let was_cut_off = |message: &&Message<'_>| {
-        let hop = Hop { from: *node, to: message.from };
+    let was_cut_off = |peer: NodeId, arrival: Instant| {
+        let hop = Hop { from: *node, to: peer };
         walk.landmarks.hindrances.iter().any(|fault| {
             let has_hindered = fault.stops(hop) && fault.overlaps(since, report.at + TICK);
-            has_hindered && fault.to <= message.sent_at
+            has_hindered && fault.to <= arrival
         })
     };
-    let later = scene.messages.iter().filter(|it| it.to == *node && it.sent_at > report.at);
-    let of_servers = later.filter(|message| !scene.is_client(message.from));
-    let arrivals = of_servers.filter(was_cut_off).filter_map(|message| match message.fate {
-        Fate::Arrived { at, .. } => Some(at),
+    let of_servers = scene.messages.iter().filter(|it| it.to == *node && !scene.is_client(it.from));
+    // A connection also delivers what was sent during the fault.
+    let arrivals = of_servers.filter_map(|message| match message.fate {
+        Fate::Arrived { at, .. } if at > report.at && was_cut_off(message.from, at) => Some(at),
         _ => None,
     });
     arrivals.min()
@@ -135,7 +152,14 @@ fn other_reason(walk: &Walk<'_, '_>, span: Window) -> Reason {
     }
     let found = [standstill::reason_in(walk, inner, so_far), standstill::of_attempt(walk, so_far)];
     let mut parts = found.into_iter().flatten().flat_map(|it| it.parts(span));
-    let valid = parts.find(|part| holds(walk, &part.reason, span));
+    // A fault that has stopped one attempt does not explain why the others fail.
+    let is_unhindered = standstill::attempts(walk, inner).any(|(at, to)| {
+        let hop = Hop { from: walk.client, to };
+        let mut active = walk.landmarks.hindrances.iter().filter(|it| it.overlaps(at, at + TICK));
+        !active.any(|fault| fault.stops(hop) || fault.stops(hop.back()))
+    });
+    let explains_all = |part: &Part| part.reason.kind != Kind::Fault || !is_unhindered;
+    let valid = parts.find(|part| explains_all(part) && holds(walk, &part.reason, span));
     valid.map_or_else(|| standstill::unexplained(walk, span), |part| part.reason)
 }
 
