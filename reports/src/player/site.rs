@@ -33,6 +33,8 @@ pub struct Site {
     pub glossary: Option<Chapter>,
     /// The root of the same site in the other language, and the name of that language.
     pub twin: Option<Link>,
+    /// The page of the laboratory, if the site has one.
+    pub laboratory: Option<Link>,
 }
 
 /// A page with a text, and then the figures of its lessons.
@@ -117,6 +119,9 @@ impl Site {
         if let Some(first) = self.chapters.first() {
             let start = translated("Start here");
             let _ = writeln!(html, "<p class=\"start\">{start} → {}</p>", first.link());
+        }
+        if let Some(link) = &self.laboratory {
+            let _ = writeln!(html, "<p>{} →</p>", link_with("", link));
         }
         html
     }

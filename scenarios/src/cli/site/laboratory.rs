@@ -3,7 +3,7 @@
 use partitura::document::{Problem, compact};
 use partitura::run::prepare;
 use reports::lang::translate;
-use reports::player::{self, Chapter};
+use reports::player::{self, Chapter, Link};
 use serde_json::{Value, json};
 
 use super::Built;
@@ -22,7 +22,7 @@ pub(super) fn add(
     outline: &Outline,
     chapters: &mut [Chapter],
     built: &mut Built,
-) -> Result<(), Problem> {
+) -> Result<Option<Link>, Problem> {
     let all: Vec<Value> =
         serde_json::from_str(SYSTEMS).map_err(|error| Problem::new(error.to_string()))?;
     let mut examples = json!({});
@@ -44,12 +44,14 @@ pub(super) fn add(
         system["rules"] = Value::Array(rules(&page.text, &protocol, &mut examples)?);
         systems.push(system);
     }
-    if !systems.is_empty() {
-        let data = json!({ "systems": systems, "examples": examples });
-        let twin = outline.twin.as_ref().map(|root| root.join(FILE));
-        built.files.add(FILE, player::laboratory_page(&data.to_string(), twin));
+    if systems.is_empty() {
+        return Ok(None);
     }
-    Ok(())
+    let data = json!({ "systems": systems, "examples": examples });
+    let twin = outline.twin.as_ref().map(|root| root.join(FILE));
+    built.files.add(FILE, player::laboratory_page(&data.to_string(), twin));
+    let title = translate("Try it in the laboratory").into_owned();
+    Ok(Some(Link { path: FILE.to_owned(), title }))
 }
 
 /// Each `LabRule` of `reports/web/types.d.ts`. Adds their lessons to the examples of the editor.

@@ -57,7 +57,7 @@ pub(super) fn build(outline: &Outline, translations: &Translations) -> Result<Bu
             chapter.is_untranslated = page.is_untranslated;
         }
     }
-    laboratory::add(outline, &mut chapters, &mut built)?;
+    site.laboratory = laboratory::add(outline, &mut chapters, &mut built)?;
     site.chapters = chapters;
     addresses.finish(&mut built);
     engine::add_file(&mut built.files, Path::new(""));
