@@ -22,6 +22,8 @@ pub(crate) struct Barrier {
     pub(crate) purpose: Purpose,
     /// False if the connection is needed only after a failover.
     pub(crate) is_present: bool,
+    /// True if a connection exists, and only a new one is refused.
+    pub(crate) spares_link: bool,
     pub(crate) directive: &'static str,
     /// What fails and why, with a period. It names the directive.
     pub(crate) sentence: String,
@@ -136,7 +138,9 @@ fn connections(system: &System) -> Vec<Connection<'_>> {
             match (&from.role, &to.role) {
                 (Role::Sentinel, Role::Sentinel) => add(Purpose::Vote, true),
                 (Role::Sentinel, _) => add(Purpose::Monitor, true),
-                _ if from.master() == Some(&to.address) => add(Purpose::Replicate, true),
+                _ if from.master() == Some(&to.address) => {
+                    add(Purpose::Replicate, !has_link(from, to));
+                }
                 _ if follows_after_failover(from, to, system) => add(Purpose::Replicate, false),
                 _ => {}
             }
@@ -146,6 +150,12 @@ fn connections(system: &System) -> Vec<Connection<'_>> {
         }
     }
     connections
+}
+
+/// A replica logs in only when it connects, so its link outlasts a change of the password.
+fn has_link(replica: &Process, master: &Process) -> bool {
+    let address = Some(&master.address);
+    replica.master() == address && replica.access.linked_master.as_ref() == address
 }
 
 /// Whether `candidate` can be promoted, and `server` would then become its replica.
@@ -194,11 +204,15 @@ impl Connection<'_> {
         let from = &self.from.address;
         let to = &self.to.address;
         let (directive, reason, cure) = self.explanation(refusal);
+        let spares_link = self.purpose == Purpose::Replicate && has_link(self.from, self.to);
         let failure = match self.purpose {
             _ if matches!(refusal, Refusal::SameId | Refusal::OwnPassword) => {
                 "Some Sentinels cannot vote for each other".to_owned()
             }
             Purpose::Replicate if self.is_present => format!("{from} cannot replicate {to}"),
+            Purpose::Replicate if spares_link => {
+                format!("Once its link breaks, {from} cannot replicate {to}")
+            }
             Purpose::Replicate => format!("After a failover, {from} cannot replicate {to}"),
             Purpose::Monitor | Purpose::Vote => format!("A Sentinel cannot connect to {to}"),
             Purpose::Bus | Purpose::Elect => format!("The other nodes cannot connect to {to}"),
@@ -208,6 +222,7 @@ impl Connection<'_> {
             to: to.clone(),
             purpose: self.purpose,
             is_present: self.is_present,
+            spares_link,
             directive,
             sentence: format!("{failure}: {reason}."),
             cure,
@@ -251,7 +266,7 @@ impl Connection<'_> {
     fn explanation(self, refusal: Refusal) -> (&'static str, String, String) {
         let to = &self.to.address;
         let (login, openers) = self.login();
-        let password = if self.to.access.users.is_empty() { "requirepass" } else { "user" };
+        let password = self.to.access.password_directive(&self.from.access, self.purpose);
         match refusal {
             Refusal::LoopbackAddress => {
                 let is_of_sentinel = self.from.role == Role::Sentinel;

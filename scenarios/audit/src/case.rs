@@ -79,6 +79,7 @@ pub(super) struct StagedBarrier {
     pub(super) from: usize,
     pub(super) to: usize,
     pub(super) purpose: Purpose,
+    pub(super) spares_link: bool,
 }
 
 /// A process with its replicas. In this order, a failing voter is the last one.
@@ -213,6 +214,7 @@ fn staged(barriers: &[Barrier], processes: &[&Process]) -> BTreeSet<StagedBarrie
         from: positions[&barrier.from],
         to: positions[&barrier.to],
         purpose: barrier.purpose,
+        spares_link: barrier.spares_link,
     };
     barriers.iter().map(stage).collect()
 }

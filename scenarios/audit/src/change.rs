@@ -7,6 +7,7 @@ use partitura::document::suggest;
 
 use super::defaults::add_defaults;
 use super::deployment::{Address, Kind, Process, Role, Settings, System};
+use super::running::Claim;
 use super::{failure, read};
 
 /// `[SCOPE/]NAME=VALUE`. The scope is an address, a host, or the name of a system.
@@ -98,6 +99,9 @@ impl Change {
     }
 
     fn apply_to(&self, system: &mut System) -> Result<bool, String> {
+        if self.name == "confirm" {
+            return self.confirm(system);
+        }
         if !["host", "role", "replicaof", "state"].contains(&self.name.as_str()) {
             return self.set_option(system);
         }
@@ -125,6 +129,17 @@ impl Change {
             (_, "sentinel" | "voter" | "observer") => Ok(false),
             _ => Err("the value must be `master`, `sentinel`, `voter` or `observer`".to_owned()),
         }
+    }
+
+    fn confirm(&self, system: &mut System) -> Result<bool, String> {
+        let claim = Claim::parse(&self.value)?;
+        if self.scope.as_ref().is_some_and(|scope| *scope != system.name) {
+            return Ok(false);
+        }
+        for process in &mut system.processes {
+            process.gaps.unconfirmed.remove(&claim);
+        }
+        Ok(true)
     }
 
     fn set_option(&self, system: &mut System) -> Result<bool, String> {
@@ -220,6 +235,11 @@ fn set_role(system: &mut System, address: Address, role: Role) -> Result<bool, S
     });
     let settings = peer.map_or_else(Settings::new, |peer| peer.settings.clone());
     let rejects_promotion = peer.is_some_and(|peer| peer.rejects_promotion);
-    system.processes.push(Process { rejects_promotion, ..Process::new(address, role, settings) });
+    let obstacle = peer.and_then(|peer| peer.obstacle);
+    system.processes.push(Process {
+        rejects_promotion,
+        obstacle,
+        ..Process::new(address, role, settings)
+    });
     Ok(true)
 }

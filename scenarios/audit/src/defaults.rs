@@ -12,6 +12,10 @@ pub(super) fn complete(deployment: &mut Deployment) {
         if system.kind.is_ensemble() {
             deployment.assumed.extend(unify(system));
         }
+        // `running` states these conditions in a form that `--set` can settle.
+        if deployment.is_running {
+            continue;
+        }
         let mut conditions = access::conditions(system);
         if let Some((warning, condition)) = unresolved_master(system) {
             deployment.warnings.push(warning);
@@ -56,8 +60,10 @@ pub(super) fn add_defaults(system: &mut System) {
         for (option, value) in assumed.chain(of_version.iter().copied()) {
             process.settings.entry(option).or_insert_with(|| value.to_owned());
         }
-        // The model has no renamed commands, and no other priority would help.
-        if process.rejects_promotion {
+        // The model has no renamed commands, ACL or memory, and no other priority would help.
+        if process.obstacle.is_some() && kind == Kind::Cluster {
+            process.settings.insert("cluster-replica-no-failover", "yes".to_owned());
+        } else if process.rejects_promotion || process.obstacle.is_some() {
             process.settings.insert("replica-priority", "0".to_owned());
         }
     }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::access::Access;
 use super::read::is_loopback;
-use super::running::Gaps;
+use super::running::{Gaps, Obstacle};
 
 /// All that the servers or the files describe.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -32,6 +32,8 @@ pub(crate) struct Deployment {
     pub(crate) is_running: bool,
     /// The systems whose servers report that they take no writes.
     pub(crate) stopped: Vec<String>,
+    /// For each further name of an IP address, the host that stands for it.
+    pub(crate) aliases: BTreeMap<String, String>,
 }
 
 /// A fact that no file shows, and that can turn the verdict.
@@ -57,13 +59,18 @@ pub(crate) enum Condition {
 }
 
 /// The verdict that can turn if a condition does not hold.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Supports {
     /// The audit has taken the best case.
     Success,
     /// The audit has taken the worst case.
     Failure,
     Either,
+    /// It changes the length of an outage, but not whether writes resume.
+    Outage,
+    /// It changes only which writes are lost.
+    Loss,
+    OutageAndLoss,
 }
 
 /// Processes that are simulated together. Each master that Sentinels monitor is a system.
@@ -110,6 +117,8 @@ pub(crate) struct Process {
     pub(crate) is_down: bool,
     /// Whether it has renamed a command with which Sentinels would promote it.
     pub(crate) rejects_promotion: bool,
+    /// Why a failover of its running group can end without a master that takes writes.
+    pub(crate) obstacle: Option<Obstacle>,
     pub(crate) access: Access,
     pub(crate) gaps: Gaps,
 }
@@ -194,7 +203,16 @@ impl Process {
     pub(crate) fn new(address: Address, role: Role, settings: Settings) -> Self {
         let access = Access::default();
         let gaps = Gaps::default();
-        Self { address, role, settings, is_down: false, rejects_promotion: false, access, gaps }
+        Self {
+            address,
+            role,
+            settings,
+            is_down: false,
+            rejects_promotion: false,
+            obstacle: None,
+            access,
+            gaps,
+        }
     }
 
     pub(crate) const fn master(&self) -> Option<&Address> {

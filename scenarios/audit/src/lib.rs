@@ -314,7 +314,8 @@ fn blame_barriers(
             // A replica that cannot reach the lost master matters more than its other barriers.
             let blamed = barriers.iter().min_by_key(|barrier| {
                 let is_of_replica = barrier.purpose == Purpose::Replicate && is_lost(&barrier.to);
-                (!barrier.is_present, is_lost(&barrier.from), !is_of_replica, is_lost(&barrier.to))
+                let is_moot = is_lost(&barrier.from) || (barrier.spares_link && is_of_replica);
+                (!barrier.is_present, is_moot, !is_of_replica, is_lost(&barrier.to))
             });
             let Some(barrier) = blamed else { continue };
             let reason = barrier.sentence.trim_end_matches('.').to_owned();

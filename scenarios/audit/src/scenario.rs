@@ -191,8 +191,12 @@ fn steps(case: &Case<'_>, schedule: Schedule, writers: &[Writer]) -> Vec<Value> 
     let names = |fits: &dyn Fn(&Node<'_>) -> bool| -> Vec<&str> {
         case.nodes.iter().filter(|node| fits(node)).map(|node| node.name.as_str()).collect()
     };
-    let stage = |&StagedBarrier { from, to, purpose }: &StagedBarrier| {
-        purpose.step(&case.nodes[from].name, &case.nodes[to].name)
+    let stage = |&StagedBarrier { from, to, purpose, spares_link }: &StagedBarrier| {
+        let mut step = purpose.step(&case.nodes[from].name, &case.nodes[to].name);
+        if spares_link {
+            step["at"] = json!(schedule.synchronized);
+        }
+        step
     };
     let mut steps: Vec<Value> = case.shape.barriers.iter().map(stage).collect();
     // A replica that has never had its data cannot replace its master.

@@ -105,8 +105,16 @@ impl Setup {
         Case::new(&self.systems()[system], &self.barriers[system], failure)
     }
 
+    /// The names of one IP address share a machine, unless each one is placed.
     pub(super) fn machine_of<'a>(&'a self, host: &'a str) -> &'a str {
-        self.placed.get(host).map_or(host, String::as_str)
+        if let Some(machine) = self.placed.get(host) {
+            return machine;
+        }
+        let aliases = &self.deployment.aliases;
+        let main = aliases.get(host).map_or(host, String::as_str);
+        let mut others = aliases.iter().filter(|(_, other)| other.as_str() == main);
+        let of_alias = others.find_map(|(alias, _)| self.placed.get(alias));
+        self.placed.get(main).or(of_alias).map_or(main, String::as_str)
     }
 
     /// A host that was not placed is a machine.

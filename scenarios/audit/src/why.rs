@@ -11,6 +11,7 @@ use super::case::{Case, Node};
 use super::deployment::{Kind, Role};
 use super::effect::{Effect, Loss, Writes};
 use super::failure::{Fault, Order};
+use super::running::Obstacle;
 use super::scenario;
 use super::study::Study;
 use super::words::{self, seconds, some_of};
@@ -252,6 +253,8 @@ fn obstacles(case: &Case<'_>, probe: usize, told: &[&OutageReason]) -> Vec<Strin
         if is_barred && !replicas.is_empty() && !is_told("replica-priority") {
             let has_renamed = replicas.iter().any(|replica| replica.rejects_promotion);
             let setting = if has_renamed { "rename-command" } else { "replica-priority 0" };
+            let obstacle = replicas.iter().find_map(|replica| replica.obstacle);
+            let setting = obstacle.map_or(setting.to_owned(), Obstacle::keyword);
             let names: Vec<_> =
                 replicas.iter().map(|replica| replica.address.to_string()).collect();
             lines.push(format!("{} cannot be promoted ({setting})", some_of(&names, 3)));

@@ -35,11 +35,12 @@ fn etcd_survives_one_loss_and_not_a_second() {
     let before = lab.audit(&address);
     assert_eq!(before.processes(), [&first, &second, &third].map(|it| format!("{it} voter")));
     assert!(before.verdict().starts_with('✓') && !before.stops_without(&third));
-    assert!(before.verdict().contains("default of `heartbeat-interval` ("), "{}", before.verdict());
+    assert!(!before.verdict().contains("provided"), "{}", before.verdict());
+    let limited = lab.audit(&format!("{address} --max-outage 60s"));
     assert!(
-        !lab.audit(&format!("{address} --set heartbeat-interval=100"))
-            .verdict()
-            .contains("provided")
+        limited.verdict().contains("default of `heartbeat-interval` ("),
+        "{}",
+        limited.verdict()
     );
     let refusal = lab.refusal(&format!("redis://:{SECRET}@{first} {tls}"));
     assert!(refusal.contains("as Redis does") || refusal.contains("within 3 s"), "{refusal}");
@@ -55,6 +56,28 @@ fn etcd_survives_one_loss_and_not_a_second() {
     lab.kill(HOSTS[1]);
     assert!(!takes_writes(&lab, &first));
     assert!(lab.audit(&address).verdict().starts_with("✕ writes are already stopped"));
+}
+
+#[test]
+fn the_gateway_of_etcd_needs_a_certificate_that_is_valid_for_a_client() {
+    let mut lab = Lab::new("gateway");
+    lab.write_certificates();
+    lab.write("usage", "subjectAltName=IP:127.0.0.1\nextendedKeyUsage=serverAuth\n");
+    lab.run("openssl x509 -req -in own.csr -CA ca.crt -CAkey ca.key -extfile usage -out only.crt");
+    let member = format!("127.0.0.1:{}", free_port());
+    let peer = format!("http://127.0.0.1:{}", free_port());
+    let line = format!(
+        "etcd --listen-peer-urls {peer} --initial-advertise-peer-urls {peer} \
+         --initial-cluster default={peer} \
+         --listen-client-urls https://{member} --advertise-client-urls https://{member} \
+         --cert-file only.crt --key-file own.key --trusted-ca-file ca.crt --client-cert-auth"
+    );
+    lab.start("etcd", &line);
+    let tls = "--cacert ca.crt --cert own.crt --key own.key";
+    let put = format!("etcdctl --endpoints https://{member} {tls} put x 1");
+    wait_until("etcd takes writes", || lab.run(&put).status.success());
+    let refusal = lab.refusal(&format!("etcd://{member} {tls}"));
+    assert!(refusal.contains("`clientAuth`"), "{refusal}");
 }
 
 fn serves(host: &str, port: u16) -> bool {
@@ -92,7 +115,7 @@ fn zookeeper_survives_one_loss_and_not_a_second() {
     let before = lab.audit(&format!("{address} --save saved.json"));
     assert_eq!(before.processes(), [&first, &second, &third].map(|it| format!("{it} voter")));
     assert!(before.verdict().starts_with('✓') && !before.stops_without(&third));
-    assert!(before.verdict().contains("as the others (`conf` is refused)"), "{}", before.verdict());
+    assert!(before.0["remarks"].to_string().contains("as the others (`conf` is refused)"));
     assert!(lab.read("saved.json").contains("\"syncLimit\": \"4\""));
 
     lab.kill(HOSTS[2]);

@@ -82,6 +82,7 @@ impl Lab {
         assert!(!text.contains(SECRET) && !notes.contains(SECRET), "{text}{notes}");
         let audit = Audit(text.parse().unwrap_or_else(|_| panic!("{notes}")));
         assert_eq!(output.status.success(), audit.0["passed"] == true);
+        assert_eq!(output.status.code() == Some(3), audit.0["undecided"] == true);
         audit
     }
 

@@ -10,3 +10,4 @@ mod ensembles;
 mod lab;
 mod redis;
 mod refusals;
+mod saved;

@@ -74,8 +74,10 @@ fn sentinels_replace_a_master_as_the_audit_says() {
     assert_eq!(lab.audit("saved.json").0, before.0);
     assert_only_reads(&lab.read("monitor.log"));
 
-    let unadmitted = lab.audit(&format!("redis://{second}:{sentinel} -a s-{SECRET}"));
-    assert!(unadmitted.verdict().contains("the audit is not admitted"), "{}", unadmitted.verdict());
+    let unadmitted = lab.refusal(&format!("redis://{second}:{sentinel} -a s-{SECRET}"));
+    assert!(unadmitted.contains("`--password`"), "{unadmitted}");
+    let locked = lab.refusal(&format!("redis://{second}:{server} -a {SECRET}"));
+    assert!(locked.contains("`--sentinel-password`"), "{locked}");
 
     lab.kill(&format!("{first}-{server}"));
     lab.kill(&format!("{first}-{sentinel}"));
@@ -115,9 +117,8 @@ fn replicas_with_priority_0_are_not_promoted_although_config_is_hidden() {
     let address = format!("redis://{master}:{sentinel} -a {SECRET} --sentinel-password s-{SECRET}");
     let audit = lab.audit(&address);
     assert!(audit.stops_without(&format!("{master}:{server}")));
-    assert!(audit.verdict().contains("`CONFIG` is refused"), "{}", audit.verdict());
-    let supplied = lab.audit(&format!("{address} --set save= --set min-replicas-to-write=0"));
-    assert!(!supplied.verdict().contains("`CONFIG`"), "{}", supplied.verdict());
+    assert!(audit.verdict().starts_with('✕') && !audit.verdict().contains("provided"));
+    assert!(audit.0["remarks"].to_string().contains("default of `save` (`CONFIG` is refused)"));
 
     lab.kill(&format!("{master}-{server}"));
     wait_until("the failover is given up", || {
@@ -171,6 +172,8 @@ fn an_acl_user_reads_over_tls() {
     assert_eq!(audit.processes(), [format!("{host}:{port} master")]);
     assert_eq!(audit.0["conditions"], serde_json::json!([]));
     assert!(lab.refusal(&format!("{address} {own}")).contains("certificate of the server"));
+    let misnamed = lab.refusal(&format!("{address} --cacert ca.crt {own} --sni other.test"));
+    assert!(misnamed.contains("certificate of the server"), "{misnamed}");
     assert!(lab.refusal(&address).contains("add `--tls`"));
 }
 
@@ -200,4 +203,27 @@ fn a_master_without_free_memory_has_stopped() {
     let audit = lab.audit_as_is(&format!("redis://{}:{port} -a {SECRET}", HOSTS[0]));
     assert!(audit.verdict().starts_with("✕ writes are already stopped"), "{}", audit.verdict());
     lab.refusal(&format!("redis:/:{SECRET}@{}:{port}", HOSTS[0]));
+}
+
+#[test]
+fn the_rights_of_sentinels_and_the_state_of_replicas_are_read() {
+    let mut lab = Lab::new("rights");
+    let (server, sentinel) = start_sentinels(&mut lab, "user probe on nopass +ping");
+    for host in HOSTS {
+        ask(&lab, host, sentinel, &format!("-a s-{SECRET} ACL SETUSER own on >o-{SECRET} +@all"));
+    }
+    let login = format!("-a {SECRET} --sentinel-user own --sentinel-password o-{SECRET}");
+    let address = format!("redis://{}:{sentinel} {login}", HOSTS[0]);
+    assert_eq!(lab.audit(&address).verdict(), "✓ writes resume after the loss of any one host");
+
+    for (change, undo, expected) in [
+        ("ACL SETUSER default -client|kill", "ACL SETUSER default +@all", "lacks `+client|kill`"),
+        ("CONFIG SET maxmemory 1", "CONFIG SET maxmemory 0", "above its `maxmemory`"),
+    ] {
+        ask(&lab, HOSTS[1], server, &format!("-a {SECRET} {change}"));
+        let audit = lab.audit(&address);
+        assert!(audit.verdict().starts_with('✕'), "{}", audit.verdict());
+        assert!(audit.0["warnings"].to_string().contains(expected), "{}", audit.0["warnings"]);
+        ask(&lab, HOSTS[1], server, &format!("-a {SECRET} {undo}"));
+    }
 }

@@ -1,11 +1,11 @@
 //! Addresses at which no server of the right kind listens, and damaged files of `--save`.
 
-use std::io::Write;
+use std::io::{Read, Write};
 use std::net::TcpListener;
 
 use serde_json::json;
 
-use crate::lab::{Lab, free_port};
+use crate::lab::{Lab, SECRET, free_port};
 
 #[test]
 fn a_refused_connection_and_a_silent_server_have_their_messages() {
@@ -62,4 +62,71 @@ fn a_saved_file_with_impossible_roles_is_refused() {
     lab.write("saved.json", &file.to_string());
     let refusal = lab.refusal("saved.json");
     assert!(refusal.contains("saved.json: the role of a:1 does not fit"), "{refusal}");
+}
+
+/// A server that answers one request on each connection. Returns its address.
+#[expect(clippy::disallowed_methods, reason = "the mock is a real server")]
+fn mock(reply: impl Fn(&str) -> String + Send + 'static) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    std::thread::spawn(move || {
+        for stream in listener.incoming() {
+            let mut stream = stream.unwrap();
+            let mut request = [0; 1_000];
+            let length = stream.read(&mut request).unwrap();
+            let text = reply(&String::from_utf8_lossy(&request[..length]));
+            stream.write_all(text.as_bytes()).unwrap();
+        }
+    });
+    address
+}
+
+/// An etcd with an alarm and without a status, which gives this response for its list.
+fn mock_etcd(list: &'static str) -> String {
+    mock(move |request| {
+        let response = match request.split(' ').nth(1).unwrap() {
+            "/version" => r#"200 {"etcdserver": "3.5.30"}"#,
+            "/health" => r#"503 {"health": "false", "reason": "ALARM NOSPACE"}"#,
+            "/v3/cluster/member/list" => list,
+            _ => "403 {}",
+        };
+        let (status, body) = response.split_once(' ').unwrap();
+        format!("HTTP/1.0 {status} Status\r\n\r\n{body}")
+    })
+}
+
+#[test]
+fn a_server_that_serves_no_client_is_refused_with_its_state() {
+    let lab = Lab::new("states");
+    let redis = |error: &'static str| mock(move |_| format!("-{error}\r\n"));
+    for (scheme, address, expected) in [
+        ("redis", redis("ERR max number of clients reached"), "`maxclients`"),
+        ("redis", redis("BUSY Redis is busy running a script."), "`BUSY`"),
+        ("etcd", mock_etcd("400 CommonName of client sending a request"), "common name"),
+        ("etcd", mock_etcd(r#"503 {"message": "etcdserver: request timed out"}"#), "no quorum"),
+    ] {
+        let refusal = lab.refusal(&format!("{scheme}://{address}"));
+        assert!(refusal.contains(expected), "{refusal}");
+    }
+}
+
+#[test]
+fn an_etcd_that_hides_its_status_shows_an_alarm_in_its_health() {
+    let list = r#"200 {"header": {"member_id": "1"},
+        "members": [{"ID": "1", "peerURLs": ["http://127.0.0.1:2380"]}]}"#;
+    let audit = Lab::new("health").audit_as_is(&format!("etcd://{}", mock_etcd(list)));
+    assert!(audit.verdict().starts_with("✕ writes are already stopped"), "{}", audit.verdict());
+}
+
+#[test]
+fn a_mistyped_address_is_not_repeated() {
+    let lab = Lab::new("mistyped");
+    for address in [
+        "db:6379".to_owned(),
+        format!("db:6379,password={SECRET}"),
+        format!("{SECRET}@db/0"),
+        format!("redis://db?password=a@{SECRET}"),
+    ] {
+        assert!(lab.refusal(&address).contains("`redis://HOST:PORT`"), "{address}");
+    }
 }

@@ -33,6 +33,8 @@ pub(crate) struct Access {
     pub(crate) announced_loopback: Option<String>,
     /// Whether a running replica reports that its link is down, although its master is up.
     pub(crate) has_broken_link: bool,
+    /// The master to which a running replica reports a working link.
+    pub(crate) linked_master: Option<Address>,
     /// The running processes to which a Sentinel or a cluster node reports no connection.
     pub(crate) unreached: BTreeSet<Address>,
 }
@@ -167,6 +169,12 @@ impl Access {
             let passwords = vec![self.requirepass?];
             Some(User { is_on: true, passwords, has_all_commands: true, has_all_channels: true })
         })
+    }
+
+    /// The directive with the password that the login of `client` must match.
+    pub(super) fn password_directive(&self, client: &Self, purpose: Purpose) -> &'static str {
+        let names_user = client.login(purpose).user.is_some();
+        if names_user || self.users.contains_key(DEFAULT_USER) { "user" } else { "requirepass" }
     }
 
     /// `sentinelSendAuthIfNeeded`: without `sentinel-pass`, a Sentinel sends its own password.

@@ -94,7 +94,8 @@ pub(super) fn for_loss(system: &System, failure: &Failure) -> Vec<Alternatives> 
 
 pub(super) fn for_stop(setup: &Setup, system: &System, target: &Target) -> Vec<Alternatives> {
     let layout = Layout::of(setup, system, target);
-    let mut all = vec![layout.switches(), layout.replicas(), layout.voters()];
+    let more_votes = [layout.restarts(), layout.voters()].concat();
+    let mut all = vec![layout.switches(), layout.replicas(), more_votes];
     let highest = |name| {
         system.processes.iter().filter_map(|process| process.number(name)).max().unwrap_or(0)
     };
@@ -243,6 +244,21 @@ impl<'d> Layout<'d> {
             ));
         }
         all
+    }
+
+    /// Starts the Sentinels or members that are down, since they still count for the majority.
+    fn restarts(&self) -> Alternatives {
+        let processes = self.system.processes.iter();
+        let down: Vec<&Process> = processes.filter(|it| it.is_down && votes(it)).collect();
+        if down.is_empty() {
+            return Vec::new();
+        }
+        let mut title = format!("Start {} again", addresses(&down));
+        if self.system.kind == Kind::Sentinel {
+            title.push_str(" (`SENTINEL RESET` removes a Sentinel that is retired)");
+        }
+        let changes = down.iter().map(|process| Change::new(&process.address, "state", &"up"));
+        vec![remedy(title, changes.collect(), "the repair of what has failed")]
     }
 
     /// Gives a vote to a member that has the data already.

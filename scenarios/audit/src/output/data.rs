@@ -18,6 +18,7 @@ use crate::{Finding, Row, worst_loss};
 struct AuditJson<'a> {
     format: &'static str,
     passed: bool,
+    undecided: bool,
     verdict: String,
     loss: String,
     remarks: Vec<String>,
@@ -143,6 +144,7 @@ impl Output<'_> {
         let whole = AuditJson {
             format: "partitura-audit/1",
             passed: self.passes(),
+            undecided: self.is_undecided(),
             verdict: verdict.statement,
             loss: verdict.loss,
             remarks: verdict.remarks,
@@ -191,6 +193,14 @@ impl Output<'_> {
             status.set_message(format!("writes to {group} are already stopped"));
             let mut case = TestCase::new("no failure", status);
             case.set_classname(group.clone());
+            suite.add_test_case(case);
+        }
+        if self.is_undecided() {
+            let verdict = self.verdict();
+            let mut status = TestCaseStatus::non_success(NonSuccessKind::Error);
+            status.set_message(verdict.statement).set_description(verdict.remarks.join("\n"));
+            let mut case = TestCase::new("verdict", status);
+            case.set_classname("audit");
             suite.add_test_case(case);
         }
         let mut report = Report::new("partitura");

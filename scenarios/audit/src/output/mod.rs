@@ -1,6 +1,7 @@
 //! An audit for people and for programs.
 
 mod data;
+mod doubt;
 mod hosts;
 mod page;
 mod table;

@@ -72,7 +72,13 @@ impl Output<'_> {
 
     fn verdict_html(&self) -> String {
         let verdict = self.verdict();
-        let class = if self.passes() { "passed" } else { "stop" };
+        let class = if self.passes() {
+            "passed"
+        } else if self.is_undecided() {
+            "undecided"
+        } else {
+            "stop"
+        };
         let warnings = self.audit.warnings().into_iter().map(|text| format!("Warning: {text}"));
         let lines = std::iter::once(verdict.loss).chain(verdict.unjudged);
         let remarks = lines.chain(verdict.remarks).chain(warnings);

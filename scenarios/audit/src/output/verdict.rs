@@ -22,7 +22,7 @@ const SERVICES_SHOWN: usize = 8;
 
 #[derive(Debug)]
 pub(super) struct Verdict {
-    /// Whether writes go on. It begins with `✓` or `✕`, and has the conditions.
+    /// Whether writes go on. It begins with `✓`, `✕` or `?`, and has the conditions.
     pub(super) statement: String,
     /// Whether acknowledged writes are lost. It begins with `!` if no limit says what is too much.
     pub(super) loss: String,
@@ -81,17 +81,17 @@ impl Output<'_> {
     }
 
     /// The row with the greatest loss beyond the limit. Pairs of failures count, too.
-    fn excessive_loss(&self) -> Option<(&Finding, &Row)> {
+    pub(super) fn excessive_loss(&self) -> Option<(&Finding, &Row)> {
         let beyond = self.rows().filter(|(_, row)| self.loses_too_much(row));
         beyond.min_by_key(|(_, row)| std::cmp::Reverse(row.summary.loss))
     }
 
-    /// True if writes go on, and no limit is exceeded.
+    /// True if writes go on, no limit is exceeded, and the verdict is not undecided.
     pub fn passes(&self) -> bool {
-        self.survives() && self.excessive_loss().is_none()
+        self.survives() && self.excessive_loss().is_none() && !self.is_undecided()
     }
 
-    fn survives(&self) -> bool {
+    pub(super) fn survives(&self) -> bool {
         self.audit.already_stopped.is_empty() && self.outages().is_empty()
     }
 
@@ -113,6 +113,7 @@ impl Output<'_> {
             [only] => format!("✕ {only}"),
             [first, others @ ..] => format!("✕ {first} (and {} more)", others.len()),
         };
+        let result = self.with_doubt(result);
         let provisos = self.provisos();
         let clauses: Vec<&str> = provisos.iter().map(|proviso| proviso.clause.as_str()).collect();
         let statement = if clauses.is_empty() {
@@ -124,6 +125,7 @@ impl Output<'_> {
         let mut remarks = Vec::from_iter(self.already_down());
         remarks.extend(provisos.iter().map(|proviso| words::sentence(&proviso.cure)));
         remarks.extend(self.conditions_of_rows());
+        remarks.extend(self.minor_guesses());
         remarks.extend(self.premises().into_iter().map(str::to_owned));
         let services: Vec<String> = audit.setup.deployment.not_judged.iter().cloned().collect();
         let unjudged = (!services.is_empty()).then(|| {
@@ -162,11 +164,18 @@ impl Output<'_> {
 
     /// The mark of the loss, with the row that decides it.
     fn marked_loss(&self) -> Option<(char, &Finding, &Row)> {
-        if let Some((finding, row)) = self.excessive_loss() {
-            return Some(('✕', finding, row));
-        }
-        let (finding, row) = worst_loss(&self.audit.findings)?;
-        Some((if self.limits.loss.is_some() { '✓' } else { '!' }, finding, row))
+        let excess = self.excessive_loss();
+        let (finding, row) = excess.or_else(|| worst_loss(&self.audit.findings))?;
+        let mark = if self.limits.loss.is_none() {
+            '!'
+        } else if self.is_loss_open() {
+            '?'
+        } else if excess.is_some() {
+            '✕'
+        } else {
+            '✓'
+        };
+        Some((mark, finding, row))
     }
 
     fn loss(&self) -> String {
@@ -211,11 +220,12 @@ impl Output<'_> {
         } else {
             "✕ a limit is exceeded".to_owned()
         };
+        let result = self.with_doubt(result);
         let clauses: Vec<String> =
             self.provisos().into_iter().map(|proviso| proviso.clause).collect();
         match clauses.join(", and if ") {
             none if none.is_empty() => result,
-            all if survives => format!("✓ only if {all}"),
+            all if survives && !self.is_undecided() => format!("✓ only if {all}"),
             all => format!("{result}, if {all}{}", self.other_outcome()),
         }
     }
@@ -247,25 +257,13 @@ impl Output<'_> {
         }
     }
 
-    fn conditions(&self) -> impl Iterator<Item = &Condition> {
+    pub(super) fn conditions(&self) -> impl Iterator<Item = &Condition> {
         self.audit.setup.deployment.conditions.iter()
-    }
-
-    /// Whether the verdict can turn if a condition does not hold.
-    fn depends_on(&self, condition: &Condition) -> bool {
-        if *condition == Condition::SinceRedis7 && self.audit.stops_before_redis_7 {
-            return false;
-        }
-        match condition.supports() {
-            Supports::Success => self.survives(),
-            Supports::Failure => !self.survives(),
-            Supports::Either => true,
-        }
     }
 
     /// The conditions of the verdict.
     fn provisos(&self) -> Vec<Proviso> {
-        Proviso::of_all(self.conditions().filter(|condition| self.depends_on(condition)))
+        Proviso::of_all(self.conditions().filter(|condition| self.is_in_verdict(condition)))
     }
 
     /// What follows the conditions if the version decides whether writes stop.

@@ -3,7 +3,7 @@
 #![expect(clippy::disallowed_types, reason = "real servers need the real clock")]
 
 use std::io::{self, ErrorKind, Read, Write};
-use std::net::{TcpStream, ToSocketAddrs};
+use std::net::{IpAddr, TcpStream, ToSocketAddrs};
 use std::time::{Duration, Instant};
 
 use partitura::Problem;
@@ -11,8 +11,6 @@ use partitura::Problem;
 use super::target::{Scheme, Target};
 use crate::deployment::Address;
 
-/// The time for connecting, and for each reply. Sentinels announce themselves every 2 s.
-const TIMEOUT: Duration = Duration::from_secs(3);
 const REPLY_BYTES_MAX: usize = 4 << 20;
 const CHUNK_BYTES: usize = 64 << 10;
 
@@ -37,26 +35,44 @@ pub(super) enum Mishap {
     WrongPassword,
     /// It runs, but refuses something: what, and a hint.
     Refuses(&'static str, &'static str),
+    /// It runs, but serves no new client at the moment: why, and a hint.
+    Overloaded(&'static str, &'static str),
 }
 
 impl Mishap {
     /// True if the server has shown that it runs.
     pub(super) const fn is_refusal(&self) -> bool {
-        matches!(self, Self::NoPassword | Self::WrongPassword | Self::Refuses(..))
+        self.is_fatal() || matches!(self, Self::Refuses(..))
+    }
+
+    pub(super) const fn is_of_login(&self) -> bool {
+        matches!(self, Self::NoPassword | Self::WrongPassword)
+    }
+
+    /// True if it ends the audit at any member: an option or a later attempt can read that one.
+    pub(super) const fn is_fatal(&self) -> bool {
+        self.is_of_login() || matches!(self, Self::Certificate(_) | Self::Overloaded(..))
+    }
+
+    /// The message for a member that another one has reported.
+    pub(super) fn problem_at(&self, target: &Target, member: &Address) -> Problem {
+        let problem = self.problem(target);
+        Problem { what: format!("member {member}: {}", problem.what), ..problem }
     }
 
     /// The message for a server that the user has named.
-    pub(super) fn problem(&self, scheme: Scheme) -> Problem {
-        let product = scheme.product();
-        let seconds = TIMEOUT.as_secs();
+    pub(super) fn problem(&self, target: &Target) -> Problem {
+        let product = target.scheme.product();
+        let seconds = target.timeout.as_secs();
         let kind =
             "check the port and the kind of server; if it uses TLS, add `--tls` or `--cacert`";
-        let login = match scheme {
+        let login = match target.scheme {
             Scheme::Etcd => {
                 "give `--user NAME` and `--password`, or set ETCDCTL_USER=NAME:PASSWORD"
             }
             Scheme::Redis | Scheme::ZooKeeper => {
-                "set REDISCLI_AUTH or give `--password`; an ACL user also needs `--user`"
+                "set REDISCLI_AUTH or give `--password`; an ACL user also needs `--user`. \
+                 Sentinels can have their own `--sentinel-password` and `--sentinel-user`"
             }
         };
         let (what, hint) = match self {
@@ -67,7 +83,11 @@ impl Mishap {
                 format!("cannot connect: {why}"),
                 "check the host and the port, or name another member",
             ),
-            Self::Timeout => (format!("the server does not reply within {seconds} s"), kind),
+            Self::Timeout => (
+                format!("the server does not reply within {seconds} s"),
+                "check the port and the kind of server; if it uses TLS, add `--tls`; \
+                 if it is slow, raise `--reply-timeout`",
+            ),
             Self::Foreign => (format!("the server does not reply as {product} does"), kind),
             Self::TooLong => (format!("a reply has more than {REPLY_BYTES_MAX} bytes"), kind),
             Self::Handshake => (
@@ -82,7 +102,7 @@ impl Mishap {
             Self::WrongPassword => {
                 ("the server rejects the user or the password".to_owned(), login)
             }
-            Self::Refuses(what, hint) => ((*what).to_owned(), *hint),
+            Self::Refuses(what, hint) | Self::Overloaded(what, hint) => ((*what).to_owned(), *hint),
         };
         Problem::new(what).hint(hint.to_owned())
     }
@@ -92,6 +112,7 @@ pub(super) struct Connection {
     stream: Box<dyn Stream>,
     /// The socket below the stream, for its timeouts.
     socket: TcpStream,
+    timeout: Duration,
     deadline: Instant,
     /// What has arrived, and is not yet taken.
     pub(super) received: Vec<u8>,
@@ -99,21 +120,22 @@ pub(super) struct Connection {
 
 impl Connection {
     pub(super) fn open(target: &Target, address: &Address) -> Result<Self, Mishap> {
-        let socket = connected(address)?;
+        let timeout = target.timeout;
+        let socket = connected(address, timeout)?;
         let unusable = |error: io::Error| Mishap::Unreachable(error.kind());
-        socket.set_read_timeout(Some(TIMEOUT)).map_err(unusable)?;
-        socket.set_write_timeout(Some(TIMEOUT)).map_err(unusable)?;
+        socket.set_read_timeout(Some(timeout)).map_err(unusable)?;
+        socket.set_write_timeout(Some(timeout)).map_err(unusable)?;
         let copy = socket.try_clone().map_err(unusable)?;
         let stream: Box<dyn Stream> = match &target.tls {
             Some(tls) => tls.secure(copy, &address.host)?,
             None => Box::new(copy),
         };
-        Ok(Self { stream, socket, deadline: Instant::now(), received: Vec::new() })
+        Ok(Self { stream, socket, timeout, deadline: Instant::now(), received: Vec::new() })
     }
 
     /// Sends a request. The time for its reply begins.
     pub(super) fn send(&mut self, request: &[u8]) -> Result<(), Mishap> {
-        self.deadline = Instant::now() + TIMEOUT;
+        self.deadline = Instant::now() + self.timeout;
         self.stream.write_all(request).map_err(|_| Mishap::Foreign)
     }
 
@@ -157,8 +179,14 @@ impl Connection {
     }
 }
 
+/// Empty if the name is unknown.
+pub(super) fn ips_of(host: &str) -> Vec<IpAddr> {
+    let resolved = (host, 0_u16).to_socket_addrs().into_iter().flatten();
+    resolved.map(|socket| socket.ip().to_canonical()).collect()
+}
+
 /// Tries the IP addresses of a name, with equal shares of the time.
-fn connected(address: &Address) -> Result<TcpStream, Mishap> {
+fn connected(address: &Address, timeout: Duration) -> Result<TcpStream, Mishap> {
     const TRIED_MAX: u32 = 4;
     let resolved = (address.host.as_str(), address.port).to_socket_addrs();
     let numbered: Vec<_> =
@@ -166,7 +194,7 @@ fn connected(address: &Address) -> Result<TcpStream, Mishap> {
     let count = numbered.last().map_or(1, |(number, _)| *number);
     let mut mishap = Mishap::UnknownName;
     for (_, ip) in numbered {
-        match TcpStream::connect_timeout(&ip, TIMEOUT / count) {
+        match TcpStream::connect_timeout(&ip, timeout / count) {
             Ok(socket) => return Ok(socket),
             Err(error) => mishap = Mishap::Unreachable(error.kind()),
         }

@@ -18,6 +18,19 @@ const NO_LIST: Mishap = Mishap::Refuses(
     "the member does not list the others",
     "name a voting member; or audit the output of `etcdctl member list`",
 );
+const NO_QUORUM: Mishap = Mishap::Refuses(
+    "the member runs, but completes no request: it has no quorum, or is overloaded",
+    "check that a majority of the members runs; name another one, or raise `--reply-timeout`",
+);
+const COMMON_NAME: Mishap = Mishap::Refuses(
+    "with logins enabled, the gateway of etcd refuses a client certificate with a common name",
+    "give `--cert` a certificate without a common name (CN), and log in with `--user`",
+);
+const GATEWAY_REJECTED: Mishap = Mishap::Refuses(
+    "the gateway of etcd cannot connect to its own member, for which the certificate of the \
+     server must be valid for a client",
+    "add the usage `clientAuth` to that certificate, or audit the output of `etcdctl member list`",
+);
 
 /// What a member tells about itself.
 #[derive(Clone, Debug)]
@@ -25,6 +38,8 @@ struct Reading {
     version: Vec<u32>,
     /// The reply to `status`; null if that is refused.
     status: Value,
+    /// The reply to `/health`, which needs no login; null if there is a status.
+    health: Value,
     /// Its command line; empty if that is refused.
     arguments: Vec<String>,
 }
@@ -50,7 +65,7 @@ pub(super) fn read(target: &Target) -> Result<Snapshot, Problem> {
         return Err(too_many_members());
     }
     let listed: Option<Vec<Listed>> = entries.iter().map(|it| Listed::of(it, &given)).collect();
-    let mut listed = listed.ok_or_else(|| Mishap::Foreign.problem(target.scheme))?;
+    let mut listed = listed.ok_or_else(|| Mishap::Foreign.problem(target))?;
     listed.sort_by(|one, other| one.address.cmp(&other.address));
     let readings = in_parallel(&listed, |member| {
         if list["header"]["member_id"] == member.id.as_str() {
@@ -62,6 +77,9 @@ pub(super) fn read(target: &Target) -> Result<Snapshot, Problem> {
         let id = reading.status["header"]["member_id"].as_str();
         if id.is_some_and(|id| id != member.id) { Err(Mishap::Foreign) } else { Ok(reading) }
     });
+    for (member, reading) in listed.iter().zip(&readings) {
+        target.check_answer(&member.address, reading)?;
+    }
     Ok(Snapshot::new(vec![group(&listed, &readings)], target.is_in_pod))
 }
 
@@ -84,16 +102,17 @@ fn group(listed: &[Listed], readings: &[Result<Reading, Mishap>]) -> Group {
                     member.state = State::Down;
                 }
             }
+            // It runs, but does not count for a quorum.
+            Err(mishap) if *mishap == NO_QUORUM => {
+                member.set_unread(&Mishap::Timeout, are_some_hidden)
+            }
             Err(mishap) => member.set_unread(mishap, are_some_hidden && entry.endpoint.is_some()),
         }
         members.push(member);
     }
-    // Its errors are the lack of a leader, and the alarms for a full or corrupted database.
-    let has_errors =
-        |reading: &Reading| reading.status["errors"].as_array().is_some_and(|all| !all.is_empty());
     Group {
         version: read().map(|reading| reading.version.clone()).min().unwrap_or_default(),
-        is_stopped: read().all(has_errors),
+        is_stopped: read().all(Reading::has_errors),
         ..Group::new(Kind::Etcd, "ensemble", members)
     }
 }
@@ -126,7 +145,16 @@ fn url_address(url: &str, reporter: &Address) -> Option<Address> {
 impl Reading {
     /// The gateway leaves out a field that is 0.
     fn lacks_leader(&self) -> bool {
-        !self.status.is_null() && self.status["leader"].as_str().is_none_or(|id| id == "0")
+        if self.status.is_null() {
+            return self.health["reason"] == "RAFT NO LEADER";
+        }
+        self.status["leader"].as_str().is_none_or(|id| id == "0")
+    }
+
+    /// Its errors are the lack of a leader, and the alarms for a full or corrupted database.
+    fn has_errors(&self) -> bool {
+        self.status["errors"].as_array().is_some_and(|all| !all.is_empty())
+            || self.health["health"] == "false"
     }
 
     fn add_options(&self, member: &mut Member) {
@@ -174,13 +202,18 @@ impl Client<'_> {
         let status = match self.call("/v3/maintenance/status") {
             Ok(Response { status: 200, body }) => body,
             // The members suffice for an audit, and later versions show the status only to root.
-            Ok(_) | Err(Mishap::NoPassword) => Value::Null,
+            Ok(_) | Err(Mishap::NoPassword | NO_QUORUM | GATEWAY_REJECTED) => Value::Null,
             Err(mishap) => return Err(mishap),
+        };
+        let health = if status.is_null() {
+            self.request("GET", "/health", "").map_err(stalled)?.body
+        } else {
+            Value::Null
         };
         let variables = self.request("GET", "/debug/vars", "")?.body;
         let words = variables["cmdline"].as_array().into_iter().flatten();
         let arguments = words.filter_map(Value::as_str).map(str::to_owned).collect();
-        Ok(Reading { version, status, arguments })
+        Ok(Reading { version, status, health, arguments })
     }
 
     fn members(&mut self) -> Result<Value, Mishap> {
@@ -193,17 +226,33 @@ impl Client<'_> {
 
     /// Logs in only if the member demands it: etcd logs a login like a write.
     fn call(&mut self, path: &str) -> Result<Response, Mishap> {
-        let response = self.request("POST", path, "{}")?;
+        let response = self.post(path, "{}")?;
         let message = response.body["message"].as_str().unwrap_or_default();
         if self.token.is_some() || !message.contains("user name is empty") {
             return Ok(response);
         }
         let login = self.target.login.as_ref().ok_or(Mishap::NoPassword)?;
         let body = json!({ "name": login.user, "password": login.password }).to_string();
-        let reply = self.request("POST", "/v3/auth/authenticate", &body)?.body;
+        let reply = self.post("/v3/auth/authenticate", &body)?.body;
         let token = reply["token"].as_str().ok_or(Mishap::WrongPassword)?;
         self.token = Some(token.chars().filter(char::is_ascii_graphic).collect());
-        self.request("POST", path, "{}")
+        self.post(path, "{}")
+    }
+
+    /// A request to the gateway, which passes it on to its member as a client would.
+    fn post(&self, path: &str, body: &str) -> Result<Response, Mishap> {
+        let response = self.request("POST", path, body).map_err(stalled)?;
+        if response.status != 503 {
+            return Ok(response);
+        }
+        let message = response.body["message"].as_str().unwrap_or_default();
+        if message.contains("no leader") || message.contains("request timed out") {
+            Err(NO_QUORUM)
+        } else if self.target.tls.is_some() && !message.starts_with("etcdserver:") {
+            Err(GATEWAY_REJECTED)
+        } else {
+            Ok(response)
+        }
     }
 
     /// With HTTP/1.0, the server sends no chunks, and closes the connection after the response.
@@ -222,9 +271,17 @@ impl Client<'_> {
         let Ok(httparse::Status::Complete(end)) = head.parse(&reply) else {
             return Err(Mishap::Foreign);
         };
+        if reply[end..].starts_with(b"CommonName of client") {
+            return Err(COMMON_NAME);
+        }
         let body = serde_json::from_slice(&reply[end..]).unwrap_or_default();
         Ok(Response { status: head.code.unwrap_or_default(), body })
     }
+}
+
+/// After the reply to `/version`, a timeout is not due to a wrong port.
+fn stalled(mishap: Mishap) -> Mishap {
+    if mishap == Mishap::Timeout { NO_QUORUM } else { mishap }
 }
 
 #[cfg(test)]

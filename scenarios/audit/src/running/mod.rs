@@ -4,18 +4,25 @@
 //! as a [`Snapshot`]. That has no secrets, and is what `--save` writes. Only `connection` touches
 //! the network. A reply can quote a password, so no message contains the text of a reply.
 
+mod claims;
 mod connection;
 mod etcd;
 mod gaps;
+mod obstacles;
 mod redis;
 mod snapshot;
 mod target;
 mod tls;
 mod zookeeper;
 
+pub(crate) use claims::Claim;
 pub(crate) use gaps::{Gaps, conditions};
+pub(crate) use obstacles::Obstacle;
 pub use snapshot::Snapshot;
 pub use target::{Credentials, Target};
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 use partitura::Problem;
 
@@ -38,7 +45,20 @@ impl Target {
             Scheme::Etcd => etcd::read(self),
             Scheme::ZooKeeper => zookeeper::read(self),
         };
-        snapshot.map_err(|problem| Problem { origin: Some(self.to_string()), ..problem })
+        let mut snapshot =
+            snapshot.map_err(|problem| Problem { origin: Some(self.to_string()), ..problem })?;
+        let hosts = Vec::from_iter(snapshot.hosts());
+        let ips = in_parallel(&hosts, |host| connection::ips_of(host));
+        snapshot.aliases = aliases(&hosts, &ips);
+        Ok(snapshot)
+    }
+
+    /// Fails if the answer of a member ends the audit.
+    fn check_answer<T>(&self, member: &Address, answer: &Result<T, Mishap>) -> Result<(), Problem> {
+        match answer {
+            Err(mishap) if mishap.is_fatal() => Err(mishap.problem_at(self, member)),
+            Ok(_) | Err(_) => Ok(()),
+        }
     }
 
     /// The reading of the first given address that answers, or else why the first one does not.
@@ -53,8 +73,22 @@ impl Target {
                 Err(mishap) => first_mishap.get_or_insert(mishap),
             };
         }
-        Err(first_mishap.expect("a target has an address").problem(self.scheme))
+        Err(first_mishap.expect("a target has an address").problem(self))
     }
+}
+
+/// Maps each host to the first one with which it shares an IP address, if that is another one.
+fn aliases(hosts: &[String], ips: &[Vec<IpAddr>]) -> BTreeMap<String, String> {
+    let mut owners: BTreeMap<IpAddr, &String> = BTreeMap::new();
+    let mut aliases = BTreeMap::new();
+    for (host, own) in hosts.iter().zip(ips) {
+        let main = own.iter().find_map(|ip| owners.get(ip).copied()).unwrap_or(host);
+        owners.extend(own.iter().map(|ip| (*ip, main)));
+        if main != host {
+            aliases.insert(host.clone(), main.clone());
+        }
+    }
+    aliases
 }
 
 /// The results for all items, in their order.
@@ -89,7 +123,7 @@ fn too_many_members() -> Problem {
 fn reported_address(reporter: &Address, host: &str, port: &str) -> Option<Address> {
     let port = port.parse().ok().filter(|port| *port != 0)?;
     let host = if host.is_empty() { reporter.host.clone() } else { crate::read::valid_host(host)? };
-    let is_wildcard = host.parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_unspecified());
+    let is_wildcard = host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified());
     let is_own = is_wildcard || (crate::read::is_loopback(&host) && !reporter.is_loopback());
     Some(Address { host: if is_own { reporter.host.clone() } else { host }, port })
 }
@@ -103,6 +137,14 @@ fn version_number(text: &str) -> Vec<u32> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn names_with_a_common_address_are_one_host() {
+        let ip = |last: u8| IpAddr::from([192, 0, 2, last]);
+        let hosts = ["a", "a.test", "b", "c", "d"].map(str::to_owned);
+        let ips = [vec![ip(1)], vec![ip(9), ip(1)], vec![ip(2)], vec![], vec![]];
+        assert_eq!(aliases(&hosts, &ips), BTreeMap::from([("a.test".to_owned(), "a".to_owned())]));
+    }
 
     #[test]
     fn loopback_in_the_reply_of_a_remote_server_is_its_own_host() {

@@ -7,11 +7,12 @@ use partitura::Problem;
 use partitura::document::Document;
 use serde::{Deserialize, Serialize};
 
+use super::claims::Claim;
 use super::connection::Mishap;
-use super::gaps::{Cause, Gaps, Guess};
-use crate::access::{Access, Bind, Login, Secret, User};
+use super::gaps::{Cause, Gaps, fill_gaps};
+use super::obstacles::{self, Obstacle};
 use crate::deployment::{
-    Address, Condition, Deployment, Kind, Process, Role, Settings, Supports, System, Version,
+    Address, Condition, Deployment, Kind, Process, Role, Settings, System, Version,
 };
 use crate::read;
 
@@ -27,6 +28,9 @@ pub struct Snapshot {
     /// True if the audit has run in Kubernetes.
     is_in_pod: bool,
     systems: Vec<Group>,
+    /// For each further name of an IP address, the host that stands for it.
+    #[serde(default)]
+    pub(super) aliases: BTreeMap<String, String>,
 }
 
 /// The members of one system.
@@ -46,6 +50,7 @@ pub(super) struct Group {
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[expect(clippy::struct_excessive_bools, reason = "each one comes from another reply")]
 pub(super) struct Member {
     pub(super) address: String,
     pub(super) role: Duty,
@@ -63,6 +68,13 @@ pub(super) struct Member {
     /// True if it lacks a command with which Sentinels promote a replica.
     pub(super) has_renamed_commands: bool,
     pub(super) logins: Option<Logins>,
+    /// True if `INFO` shows that its unread `min-replicas-to-write` is above 0.
+    #[serde(default)]
+    pub(super) needs_replicas: bool,
+    /// True if it is known whether its ACL lets the Sentinels promote it.
+    #[serde(default)]
+    pub(super) shows_sentinel_rights: bool,
+    pub(super) obstacle: Option<Obstacle>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -111,6 +123,8 @@ pub(super) struct Account {
     pub(super) is_on: bool,
     pub(super) passwords: Vec<usize>,
     pub(super) has_all_commands: bool,
+    #[serde(default)]
+    pub(super) may_replicate: bool,
 }
 
 impl Group {
@@ -155,7 +169,14 @@ impl Member {
 
 impl Snapshot {
     pub(super) fn new(systems: Vec<Group>, is_in_pod: bool) -> Self {
-        Self { format: FORMAT.to_owned(), is_in_pod, systems }
+        Self { format: FORMAT.to_owned(), is_in_pod, systems, aliases: BTreeMap::new() }
+    }
+
+    /// The hosts of the members that may be running.
+    pub(super) fn hosts(&self) -> BTreeSet<String> {
+        let members = self.systems.iter().flat_map(|group| &group.members);
+        let running = members.filter(|member| member.state != State::Down);
+        running.filter_map(|member| Some(read::valid_address(&member.address)?.host)).collect()
     }
 
     /// The text of a file, which `partitura audit` reads.
@@ -182,8 +203,14 @@ impl Snapshot {
         if self.systems.is_empty() {
             return Err(invalid("there is no system"));
         }
+        for (alias, host) in &self.aliases {
+            let host =
+                read::valid_host(host).ok_or_else(|| invalid("an alias must name a host"))?;
+            deployment.aliases.insert(alias.clone(), host);
+        }
         for group in &self.systems {
-            let system = group.system()?;
+            let mut system = group.system()?;
+            deployment.warnings.extend(obstacles::mark(&mut system, &group.members));
             for (member, process) in group.members.iter().zip(&system.processes) {
                 if member.is_in_container || self.is_in_pod || read::is_pod(&process.address.host) {
                     containers.insert(process.address.host.clone());
@@ -218,6 +245,11 @@ impl Group {
         let mut system = System { kind: *kind, name: name.clone(), processes, version };
         check_roles(&system)?;
         fill_gaps(&mut system);
+        let mut open = BTreeSet::from(Claim::ALL);
+        open.retain(|claim| claim.is_open(self, &system));
+        for process in &mut system.processes {
+            process.gaps.unconfirmed.clone_from(&open);
+        }
         Ok(system)
     }
 
@@ -229,32 +261,6 @@ impl Group {
         deployment.not_modeled.extend(known.cloned());
         if self.is_stopped {
             deployment.stopped.push(name.clone());
-        }
-        let mut provided = |clause: String, cure: &str, supports: Supports| {
-            deployment.conditions.push(Condition::Unshown {
-                clause,
-                cure: cure.to_owned(),
-                supports,
-            });
-        };
-        if self.may_have_sentinels {
-            let clause = format!("no Sentinel monitors {name} (its announcements are unread)");
-            provided(clause, "otherwise give the address of a Sentinel", Supports::Failure);
-        }
-        let is_renamed = self.members.iter().any(|member| member.has_renamed_commands);
-        if is_renamed && self.kind == Kind::Sentinel {
-            let clause = format!("the Sentinels of {name} know the commands that are renamed");
-            let cure =
-                "check `sentinel rename-command` for `SLAVEOF`, `CONFIG`, `CLIENT` and `EXEC`";
-            provided(clause, cure, Supports::Success);
-        }
-        // A Sentinel does not reveal as which user it logs in.
-        let logins = self.members.iter().filter_map(|member| member.logins.as_ref());
-        let mut accounts = logins.flat_map(|logins| logins.users.iter().flatten());
-        if self.kind == Kind::Sentinel && accounts.any(|it| it.is_on && !it.has_all_commands) {
-            let clause = format!("the ACL user of the Sentinels of {name} may run a failover");
-            let cure = "check in `ACL LIST` that it has `+slaveof`, `+multi` and `+exec`";
-            provided(clause, cure, Supports::Success);
         }
         let lacks_logins = |member: &Member| {
             let is_server = matches!(member.role, Duty::Master { .. } | Duty::Replica { .. });
@@ -276,18 +282,21 @@ impl Member {
             let setting = read::setting(kind, name, value).map_err(refused)?;
             settings.extend([setting.ok_or_else(|| refused("an option is unknown".to_owned()))?]);
         }
-        // No process has a connection to one that is down.
+        // No process has a connection to or from one that is down.
         let is_up = |address: &String| {
             members.iter().any(|other| other.address == *address && other.state == State::Up)
         };
         let mut access = self.logins.as_ref().map(Logins::access).unwrap_or_default();
-        for other in self.unreached.iter().filter(|other| is_up(other)) {
+        for other in self.unreached.iter().filter(|other| self.state == State::Up && is_up(other)) {
             access.unreached.insert(valid(other)?);
         }
         let role = match &self.role {
             Duty::Master { slots } => Role::Master { slots: ranges(slots)? },
             Duty::Replica { master, has_link } => {
                 access.has_broken_link = !has_link && is_up(master);
+                if *has_link {
+                    access.linked_master = Some(valid(master)?);
+                }
                 Role::Replica { master: valid(master)? }
             }
             Duty::Sentinel => Role::Sentinel,
@@ -298,64 +307,14 @@ impl Member {
         Ok(Process {
             is_down: self.state != State::Up,
             access,
-            gaps: Gaps { cause: self.unread, is_disputed, ..Gaps::default() },
+            gaps: Gaps {
+                cause: self.unread,
+                is_disputed,
+                needs_replicas: self.needs_replicas,
+                ..Gaps::default()
+            },
             ..Process::new(address, role, settings)
         })
-    }
-}
-
-impl Logins {
-    /// The audit has connected to the server, so neither `bind` nor protected mode is in the way.
-    fn access(&self) -> Access {
-        let secret = |number: &usize| match number {
-            0 => Secret::Empty,
-            _ => Secret::of(format!("password-{number}").as_bytes()),
-        };
-        let name = |number: usize| match number {
-            0 => b"default".to_vec(),
-            _ => format!("user-{number}").into_bytes(),
-        };
-        let user = |account: &Account| User {
-            is_on: account.is_on,
-            passwords: account.passwords.iter().map(secret).collect(),
-            has_all_commands: account.has_all_commands,
-            has_all_channels: true,
-        };
-        let accounts = self.users.iter().flatten();
-        let sent_user = if self.sent_user == 0 { None } else { Some(name(self.sent_user)) };
-        Access {
-            bind: Some(Bind::Other),
-            is_protected: Some(false),
-            requirepass: Some(secret(&self.required_password)),
-            users: accounts.map(|account| (name(account.user), user(account))).collect(),
-            has_all_users: self.users.is_some(),
-            to_servers: Login { user: sent_user, password: Some(secret(&self.sent_password)) },
-            ..Access::default()
-        }
-    }
-}
-
-/// Marks the essential options that are unread. Sentinels, and the members of an ensemble, are
-/// meant to have equal settings, so they get those of a peer.
-fn fill_gaps(system: &mut System) {
-    let model = system.kind.model();
-    let has_peers = |process: &Process| model.is_ensemble() || process.role == Role::Sentinel;
-    let mut of_peers = Settings::new();
-    for peer in system.processes.iter().filter(|process| has_peers(process)) {
-        of_peers.extend(peer.settings.clone());
-    }
-    for process in system.processes.iter_mut().filter(|process| process.gaps.cause.is_some()) {
-        let copied = if has_peers(process) { of_peers.clone() } else { Settings::new() };
-        for option in model.essentials(&process.role) {
-            if !process.settings.contains_key(option) {
-                let guess =
-                    if copied.contains_key(option) { Guess::OfPeer } else { Guess::Default };
-                process.gaps.unread.insert(option, guess);
-            }
-        }
-        for (option, value) in copied {
-            process.settings.entry(option).or_insert(value);
-        }
     }
 }
 

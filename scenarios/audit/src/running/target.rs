@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use partitura::Problem;
 use percent_encoding::percent_decode_str;
@@ -12,6 +13,9 @@ use crate::read::{valid_address, valid_host};
 
 /// The most addresses in a list.
 const ADDRESSES_MAX: usize = 250;
+/// Also the default. Sentinels announce themselves every 2 s, so a shorter wait can miss them.
+const TIMEOUT_MIN: Duration = Duration::from_secs(3);
+const TIMEOUT_MAX: Duration = Duration::from_secs(600);
 
 /// What the options of the command line say about logins and TLS.
 #[derive(Clone, Default)]
@@ -43,6 +47,8 @@ pub struct Target {
     pub(super) addresses: Vec<Address>,
     pub(super) login: Option<Login>,
     pub(super) sentinel_login: Option<Login>,
+    /// The time for connecting, and for each reply.
+    pub(super) timeout: Duration,
     /// `None` for plain connections.
     pub(super) tls: Option<Tls>,
     /// True if the audit runs in Kubernetes, whose pods do not show their machines.
@@ -92,8 +98,12 @@ impl Target {
     /// True if an argument is meant as an address, and not as a path.
     pub fn is_address(argument: &str) -> bool {
         // The error for a missing file would quote the password of a mistyped address.
-        let has_password = argument.split_once('@').is_some_and(|(login, _)| login.contains(':'));
-        argument.contains("://") || (has_password && !Path::new(argument).exists())
+        let mut parts = Path::new(argument).ancestors().take_while(|path| !path.exists());
+        let is_mistyped = parts.any(|missing| {
+            let name = missing.file_name().unwrap_or_default();
+            name.to_string_lossy().contains([':', '@', '='])
+        });
+        argument.contains("://") || is_mistyped
     }
 
     /// Reads `SCHEME://[[USER]:PASSWORD@]HOST[:PORT][,HOST[:PORT]...]`. Options win over the
@@ -103,7 +113,10 @@ impl Target {
         credentials: &Credentials,
         variable: &dyn Fn(&str) -> Option<String>,
     ) -> Result<Self, Problem> {
-        let (word, rest) = url.split_once("://").ok_or_else(malformed)?;
+        let Some((word, rest)) = url.split_once("://") else {
+            let what = "the argument is neither a file nor an address with a scheme".to_owned();
+            return Err(Problem { what, ..malformed() });
+        };
         let (scheme, has_tls) = match word.to_ascii_lowercase().as_str() {
             "redis" | "valkey" => (Scheme::Redis, false),
             "rediss" | "valkeys" => (Scheme::Redis, true),
@@ -114,6 +127,11 @@ impl Target {
             _ => return Err(malformed()),
         };
         let (userinfo, hosts) = rest.rsplit_once('@').unwrap_or(("", rest));
+        // In `HOST,password=a@b`, the end of the password would be shown as a host.
+        let lowercase = userinfo.to_ascii_lowercase();
+        if [",password=", "?password=", "&password="].iter().any(|key| lowercase.contains(*key)) {
+            return Err(malformed());
+        }
         // The number of a database, or a root of ZooKeeper, does not matter.
         let hosts = hosts.split('/').next().unwrap_or_default();
         let addresses = hosts.split(',').map(|text| address(text, scheme.port()));
@@ -132,9 +150,30 @@ impl Target {
             addresses,
             login,
             sentinel_login: sentinel_password.map(|password| Login { user: None, password }),
+            timeout: TIMEOUT_MIN,
             tls: Tls::of(&credentials, scheme)?,
             is_in_pod: variable("KUBERNETES_SERVICE_HOST").is_some(),
         })
+    }
+
+    /// Logs in to Sentinels as this ACL user, with their password or else that of the servers.
+    pub fn set_sentinel_user(&mut self, user: &str) -> Result<(), Problem> {
+        let Some(login) = self.sentinel_login.as_ref().or(self.login.as_ref()) else {
+            let hint = "add `--sentinel-password`, or set PARTITURA_SENTINEL_AUTH".to_owned();
+            return Err(Problem::new("`--sentinel-user` needs a password").hint(hint));
+        };
+        let password = login.password.clone();
+        self.sentinel_login = Some(Login { user: Some(user.to_owned()), password });
+        Ok(())
+    }
+
+    /// Sets the time for connecting, and for each reply.
+    pub fn set_timeout(&mut self, timeout: Duration) -> Result<(), Problem> {
+        if !(TIMEOUT_MIN..=TIMEOUT_MAX).contains(&timeout) {
+            return Err(Problem::new("`--reply-timeout` must be between 3s and 10m"));
+        }
+        self.timeout = timeout;
+        Ok(())
     }
 
     /// A name for its files, such as `redis-10.0.0.1-6379`.

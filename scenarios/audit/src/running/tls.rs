@@ -22,7 +22,7 @@ impl Credentials {
 pub(super) struct Tls {
     connector: openssl::ssl::SslConnector,
     sni: Option<String>,
-    /// `redis-cli` checks who has signed a certificate, but not its name.
+    /// `redis-cli` checks who has signed a certificate, but not its name. `--sni` adds that.
     checks_name: bool,
 }
 
@@ -59,7 +59,8 @@ impl Tls {
         if credentials.is_insecure {
             builder.set_verify(SslVerifyMode::NONE);
         }
-        let checks_name = scheme != Scheme::Redis && !credentials.is_insecure;
+        let has_name = scheme != Scheme::Redis || credentials.sni.is_some();
+        let checks_name = has_name && !credentials.is_insecure;
         Ok(Some(Self { connector: builder.build(), sni: credentials.sni.clone(), checks_name }))
     }
 

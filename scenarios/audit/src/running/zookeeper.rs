@@ -1,6 +1,6 @@
 //! Reads the members of ZooKeeper: with its four-letter words, and from the node that lists them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use partitura::Problem;
 
@@ -50,11 +50,7 @@ type Readings = BTreeMap<Address, Result<Reading, Mishap>>;
 pub(super) fn read(target: &Target) -> Result<Snapshot, Problem> {
     let (given, (own, list)) = target.first_answer(|address| {
         let reading = reading(target, address)?;
-        let list = match &reading.conf {
-            _ if reading.mode == "standalone" => String::new(),
-            Some(conf) if conf.contains("\nserver.") => conf.clone(),
-            Some(_) | None => config_node(target, address).map_err(|_| NO_LIST)?,
-        };
+        let list = member_list(target, address, &reading)?;
         Ok((reading, list))
     })?;
     let listed = if own.mode == "standalone" {
@@ -74,9 +70,45 @@ pub(super) fn read(target: &Target) -> Result<Snapshot, Problem> {
         }
     }
     add_readings(target, &addresses, &mut readings);
+    for address in &addresses {
+        target.check_answer(address, &readings[address])?;
+    }
     check_roles(&listed, &addresses, &readings)?;
+    let lists = in_parallel(&addresses, |address| {
+        member_list(target, address, readings[address].as_ref().ok()?).ok()
+    });
+    for (address, list) in addresses.iter().zip(lists) {
+        check_voters(&listed, address, &list.unwrap_or_default())?;
+    }
     let group = Group { version, ..group(&listed, &addresses, &readings) };
     Ok(Snapshot::new(vec![group], target.is_in_pod))
+}
+
+/// A text with the lines `server.ID=…` of one member.
+fn member_list(target: &Target, address: &Address, reading: &Reading) -> Result<String, Mishap> {
+    match &reading.conf {
+        _ if reading.mode == "standalone" => Ok(String::new()),
+        Some(conf) if conf.contains("\nserver.") => Ok(conf.clone()),
+        Some(_) | None => config_node(target, address).map_err(|_| NO_LIST),
+    }
+}
+
+/// Compares only the ids, because the members can have different names for one host.
+fn check_voters(listed: &[Listed], other: &Address, list: &str) -> Result<(), Problem> {
+    let voters = |all: &[Listed]| -> BTreeSet<u64> {
+        all.iter().filter(|it| !it.is_observer).filter_map(|it| it.id.parse().ok()).collect()
+    };
+    let expected = voters(listed);
+    let found = voters(&members(list, other)?);
+    if found.is_empty() || found == expected {
+        return Ok(());
+    }
+    let what = format!(
+        "the members count different quorums: this one lists the voters {expected:?}, \
+         and {other} lists {found:?}"
+    );
+    let hint = "give all members the same `server.ID` lines, and restart those that differ";
+    Err(Problem::new(what).hint(hint.to_owned()))
 }
 
 /// Each member has its own list. If they differ, the members count different quorums.
@@ -290,4 +322,20 @@ fn with_length(bytes: &[u8]) -> Vec<u8> {
 fn first_field(bytes: &[u8]) -> Option<&[u8]> {
     let (length, rest) = bytes.split_first_chunk()?;
     rest.get(..usize::try_from(u32::from_be_bytes(*length)).ok()?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn members_must_list_the_same_voters() {
+        let other = Address { host: "b".to_owned(), port: 2181 };
+        let listed = members("server.1=a:1:2\nserver.2=b:1:2", &other).unwrap();
+        let same = "server.1=a.test:1:2\nserver.2=0.0.0.0:1:2\nserver.3=c:1:2:observer";
+        assert!(check_voters(&listed, &other, same).is_ok());
+        let longer = same.replace("observer", "participant");
+        let problem = check_voters(&listed, &other, &longer).unwrap_err();
+        assert!(problem.what.ends_with("b:2181 lists {1, 2, 3}"), "{problem}");
+    }
 }

@@ -51,6 +51,11 @@ pub struct Scenario {
 impl Registry {
     /// Loads a scenario file, or `FILE@VARIANT`. With a catalog, a name can stand for the file.
     pub fn load(&self, argument: &str) -> Result<Scenario, Problem> {
+        // The message for a missing file would repeat a password.
+        if argument.contains("://") {
+            let hint = format!("`{PROGRAM} audit` reads running servers");
+            return Err(Problem::new("an address is no scenario").hint(hint));
+        }
         let (base, variant) = split_variant(argument);
         let (origin, text) = if is_path(base) || self.catalog().is_empty() {
             let text = read(base)?;

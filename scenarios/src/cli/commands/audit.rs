@@ -13,7 +13,7 @@ use partitura_audit::{
 };
 use sim_engine::Duration;
 
-use crate::cli::answer::{Answer, MET, UNMET, io_problem};
+use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::Format;
 use crate::cli::language::LanguageArguments;
 use crate::cli::ranges::SeedRange;
@@ -30,7 +30,8 @@ Examples:
   partitura audit compose.yml --set redis-1/host=a --set sentinel-1/host=a
   partitura audit configs/ --zone a=10.0.0.1,10.0.0.2 --max-outage 30s --junit audit.xml
 
-It changes nothing. It exits with 1 if a lost host or zone stops writes, or a limit is exceeded.";
+It changes nothing. It exits with 1 if a lost host or zone stops writes, or a limit is exceeded.
+It exits with 3 if that depends on something that the running servers do not reveal.";
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
@@ -95,9 +96,15 @@ struct ServerArguments {
     /// Password [default: `REDISCLI_AUTH` or `ETCDCTL_PASSWORD`]
     #[arg(short = 'a', long, alias = "pass", allow_hyphen_values = true)]
     password: Option<String>,
+    /// ACL user of Sentinels, if it differs
+    #[arg(long, value_name = "NAME")]
+    sentinel_user: Option<String>,
     /// Password of Sentinels, if it differs [default: `PARTITURA_SENTINEL_AUTH`]
     #[arg(long, value_name = "PASSWORD", allow_hyphen_values = true)]
     sentinel_password: Option<String>,
+    /// Time limit of each reply, from 3s to 10m [default: 3s]
+    #[arg(long, value_name = "TIME", value_parser = limit)]
+    reply_timeout: Option<Duration>,
     /// Connect with TLS; the following options imply it
     #[arg(long)]
     tls: bool,
@@ -186,7 +193,14 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
         Format::Text => output.text(arguments.detail == Detail::Full),
         Format::Json => output.json(),
     };
-    Ok(Answer { out, code: if output.passes() { MET } else { UNMET }, ..Answer::default() })
+    let code = if output.passes() {
+        MET
+    } else if output.is_undecided() {
+        UNDECIDED
+    } else {
+        UNMET
+    };
+    Ok(Answer { out, code, ..Answer::default() })
 }
 
 /// The running system that the arguments name; `None` if they are files.
@@ -218,7 +232,14 @@ fn target(arguments: &AuditArguments) -> Result<Option<Target>, Problem> {
         is_insecure: servers.insecure,
     };
     let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
-    Target::new(address, &credentials, &variable).map(Some)
+    let mut target = Target::new(address, &credentials, &variable)?;
+    if let Some(user) = &servers.sentinel_user {
+        target.set_sentinel_user(user)?;
+    }
+    if let Some(timeout) = servers.reply_timeout {
+        target.set_timeout(std::time::Duration::from_millis(timeout.as_millis()))?;
+    }
+    Ok(Some(target))
 }
 
 fn save(path: &Path, snapshot: &Snapshot) -> Result<(), Problem> {

@@ -16,6 +16,14 @@ const PROTECTED: Mishap = Mishap::Refuses(
     "the server is in protected mode",
     "audit from its own host, or give it a password",
 );
+const FULL: Mishap = Mishap::Overloaded(
+    "the server has reached `maxclients`, and accepts no connection",
+    "close connections or raise `maxclients`, then audit again",
+);
+const BUSY: Mishap = Mishap::Overloaded(
+    "the server replies `BUSY`: a script, a function or a module blocks it",
+    "audit again when that has ended",
+);
 
 /// Names with their values.
 pub(super) type Record = BTreeMap<String, String>;
@@ -23,7 +31,11 @@ pub(super) type Record = BTreeMap<String, String>;
 #[derive(Clone, Debug)]
 pub(super) struct Reply(Frame);
 
-pub(super) struct Client(Connection);
+pub(super) struct Client {
+    connection: Connection,
+    /// True if the server has rejected each login, but serves its default user without one.
+    pub(super) is_rejected: bool,
+}
 
 impl Client {
     /// Connects, and logs in with the first of the logins that the server accepts.
@@ -32,7 +44,8 @@ impl Client {
         address: &Address,
         logins: &[&Login],
     ) -> Result<Self, Mishap> {
-        let mut client = Self(Connection::open(target, address)?);
+        let mut client =
+            Self { connection: Connection::open(target, address)?, is_rejected: false };
         // A password goes only to a server that has replied as Redis does.
         let pong = client.call(&["PING"])?;
         if pong.is_error("DENIED") {
@@ -42,7 +55,8 @@ impl Client {
         for login in logins.iter().filter(|login| needs_password || login.user.is_some()) {
             let words = ["AUTH"].into_iter().chain(login.user.as_deref());
             let words: Vec<&str> = words.chain([login.password.as_str()]).collect();
-            if !client.call(&words)?.is_error("") {
+            client.is_rejected = client.call(&words)?.is_error("");
+            if !client.is_rejected {
                 return Ok(client);
             }
         }
@@ -60,14 +74,21 @@ impl Client {
         let command = Frame::Array(words.collect());
         let mut bytes = vec![0; command.encode_len(false)];
         encode(&mut bytes, &command, false).expect("the buffer has the length of the command");
-        self.0.send(&bytes)?;
-        self.next()
+        self.connection.send(&bytes)?;
+        let reply = self.next()?;
+        if reply.is_error("ERR max number of clients") {
+            Err(FULL)
+        } else if reply.is_error("BUSY ") {
+            Err(BUSY)
+        } else {
+            Ok(reply)
+        }
     }
 
     /// The next reply or message, within the time of the last command.
     pub(super) fn next(&mut self) -> Result<Reply, Mishap> {
         loop {
-            let received = &mut self.0.received;
+            let received = &mut self.connection.received;
             if received.windows(2).filter(|pair| pair == b"\n*").count() > ARRAYS_MAX {
                 return Err(Mishap::Foreign);
             }
@@ -75,7 +96,7 @@ impl Client {
                 received.drain(..length);
                 return Ok(Reply(frame));
             }
-            if !self.0.receive()? {
+            if !self.connection.receive()? {
                 return Err(Mishap::Foreign);
             }
         }

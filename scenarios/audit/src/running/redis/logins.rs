@@ -5,6 +5,8 @@ use std::fmt::Write;
 use sha2::{Digest, Sha256};
 
 use super::reading::Reading;
+use super::rights::Right;
+use crate::access::{Access, Bind, Login, Secret, User};
 use crate::running::snapshot::{Account, Logins};
 
 #[derive(Default)]
@@ -32,7 +34,8 @@ impl Numbers {
     fn account(&mut self, line: &str) -> Account {
         let mut words = line.split(' ').skip(1);
         let user = self.user(words.next().unwrap_or_default());
-        let mut account = Account { user, ..Account::default() };
+        let may_replicate = Right::Psync.is_granted(line) && Right::Replconf.is_granted(line);
+        let mut account = Account { user, may_replicate, ..Account::default() };
         // A selector in parentheses only adds rights.
         for rule in words.take_while(|word| !word.starts_with('(')) {
             match rule {
@@ -62,6 +65,43 @@ impl Numbers {
             let _infallible = write!(digest, "{byte:02x}");
         }
         number(&mut self.digests, &digest)
+    }
+}
+
+impl Logins {
+    /// The audit has connected to the server, so neither `bind` nor protected mode is in the way.
+    pub(in crate::running) fn access(&self) -> Access {
+        let secret = |number: &usize| match number {
+            0 => Secret::Empty,
+            _ => Secret::of(format!("password-{number}").as_bytes()),
+        };
+        let name = |number: usize| match number {
+            0 => b"default".to_vec(),
+            _ => format!("user-{number}").into_bytes(),
+        };
+        let user = |account: &Account| User {
+            is_on: account.is_on,
+            passwords: account.passwords.iter().map(secret).collect(),
+            // Only the logins of replicas are judged with it.
+            has_all_commands: account.has_all_commands || account.may_replicate,
+            has_all_channels: true,
+        };
+        // `ACL LIST` also shows the user that `requirepass` makes.
+        let is_implied = |account: &Account| {
+            let is_plain = account.user == 0 && account.is_on && account.has_all_commands;
+            is_plain && account.passwords == [self.required_password]
+        };
+        let accounts = self.users.iter().flatten().filter(|account| !is_implied(account));
+        let sent_user = if self.sent_user == 0 { None } else { Some(name(self.sent_user)) };
+        Access {
+            bind: Some(Bind::Other),
+            is_protected: Some(false),
+            requirepass: Some(secret(&self.required_password)),
+            users: accounts.map(|account| (name(account.user), user(account))).collect(),
+            has_all_users: self.users.is_some(),
+            to_servers: Login { user: sent_user, password: Some(secret(&self.sent_password)) },
+            ..Access::default()
+        }
     }
 }
 

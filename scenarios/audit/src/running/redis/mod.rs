@@ -4,7 +4,10 @@ mod client;
 mod logins;
 mod nodes;
 mod reading;
+mod rights;
 mod survey;
+
+pub(super) use rights::Right;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,12 +17,13 @@ use super::connection::Mishap;
 use super::gaps::Cause;
 use super::snapshot::{Duty, Group, Member, Snapshot, State};
 use super::target::Target;
-use super::version_number;
+use super::{Obstacle, version_number};
 use crate::deployment::{Address, Kind};
 use crate::read::is_of_sentinel;
 use logins::Numbers;
 use nodes::Node;
 use reading::{Monitor, Reading};
+use rights::Promotion;
 use survey::Survey;
 
 pub(super) fn read(target: &Target) -> Result<Snapshot, Problem> {
@@ -116,7 +120,7 @@ impl Describer<'_> {
                 let is_reported_up = survey.is_reported_up(address);
                 member.set_unread(mishap, is_reported_up);
                 // It refuses the Sentinels that were read, so nothing shows that it accepts any.
-                if !is_reported_up {
+                if mishap.is_refusal() && !is_reported_up {
                     let others = sentinels.iter().filter(|other| *other != address);
                     member.unreached = others.map(Address::to_string).collect();
                 }
@@ -236,6 +240,14 @@ impl Describer<'_> {
         member.is_in_container = is_in_container(reading);
         member.has_renamed_commands = reading.has_renamed_commands;
         member.logins = self.numbers.logins(reading);
+        member.obstacle = reading.write_obstacle();
+        if kind == Kind::Sentinel {
+            let promotion = Promotion::of(reading, self.survey.watchers(address));
+            member.shows_sentinel_rights = promotion != Promotion::Unknown;
+            if let Promotion::Lacks(right) = promotion {
+                member.obstacle = Some(Obstacle::Acl(right));
+            }
+        }
         if let Some(config) = &reading.config {
             for (option, value) in config.iter().filter(|(option, _)| !is_of_sentinel(option)) {
                 member.add_option(kind, option, value);
@@ -243,6 +255,11 @@ impl Describer<'_> {
             return member;
         }
         member.unread = Some(Cause::ConfigRefused);
+        // `INFO` has this field only while the minimum is in force.
+        member.needs_replicas = !reading.field("min_slaves_good_slaves").is_empty();
+        if !member.needs_replicas {
+            member.add_option(kind, "min-replicas-to-write", "0");
+        }
         match reading.field("aof_enabled") {
             "0" => member.add_option(kind, "appendonly", "no"),
             "1" => member.add_option(kind, "appendonly", "yes"),
@@ -266,8 +283,9 @@ impl Describer<'_> {
         let (version, product) = oldest.expect("a survey begins with an answer");
         let masters = members.iter().filter(|member| matches!(member.role, Duty::Master { .. }));
         let mut addresses = masters.filter_map(|it| crate::read::valid_address(&it.address));
+        let refuses_writes = |reading: &Reading| reading.write_obstacle().is_some();
         let is_stopped =
-            addresses.any(|master| self.survey.reading(&master).is_ok_and(Reading::refuses_writes));
+            addresses.any(|master| self.survey.reading(&master).is_ok_and(refuses_writes));
         let product = product.to_owned();
         Group { product, version, is_stopped, ..Group::new(kind, name, members) }
     }

@@ -7,8 +7,8 @@ use super::client::{Client, Record, Reply};
 use super::nodes::Node;
 use crate::deployment::Address;
 use crate::running::connection::Mishap;
-use crate::running::reported_address;
 use crate::running::target::Target;
+use crate::running::{Obstacle, reported_address};
 
 /// Sentinels announce themselves on this channel of each server that they monitor.
 const HELLO: &str = "__sentinel__:hello";
@@ -31,6 +31,8 @@ pub(super) struct Reading {
     /// The replies to `CONFIG GET *` and `ACL LIST`, unless they are refused.
     pub(super) config: Option<Record>,
     pub(super) users: Option<Vec<String>>,
+    /// The user of each Sentinel that `CLIENT LIST` shows.
+    pub(super) sentinel_users: Vec<String>,
     pub(super) has_renamed_commands: bool,
     /// The table of a cluster node, and whether that node serves clients.
     pub(super) nodes: Vec<Node>,
@@ -81,12 +83,14 @@ impl Reading {
             logins.reverse();
         }
         let mut client = Client::open(target, address, &logins)?;
-        let info = client.call(&["INFO"])?.lines().ok_or(NO_INFO)?;
+        let refusal = if client.is_rejected { Mishap::WrongPassword } else { NO_INFO };
+        let info = client.call(&["INFO"])?.lines().ok_or(refusal)?;
         let mut reading = Self {
             address: address.clone(),
             info,
             config: None,
             users: None,
+            sentinel_users: Vec::new(),
             has_renamed_commands: false,
             nodes: Vec::new(),
             is_cluster_down: false,
@@ -96,6 +100,11 @@ impl Reading {
         };
         if reading.run_id().is_empty() {
             return Err(Mishap::Foreign);
+        }
+        // An open Sentinel need not have the user of the servers, nor an open server theirs.
+        let own = if reading.is_sentinel() { &target.sentinel_login } else { &target.login };
+        if client.is_rejected && own.as_ref().is_some_and(|login| login.user.is_some()) {
+            return Err(Mishap::WrongPassword);
         }
         if reading.is_sentinel() {
             reading.read_monitors(&mut client)?;
@@ -111,6 +120,11 @@ impl Reading {
         let commands = client.call(&["COMMAND", "INFO", "slaveof", "config", "client", "exec"])?;
         reading.has_renamed_commands =
             commands.items().is_some_and(|all| all.iter().any(Reply::is_null));
+        if reading.master().is_some() && reading.users.as_ref().is_some_and(|all| all.len() > 1) {
+            // The list can exceed the limit of a reply, which makes its connection useless.
+            let second = Client::open(target, address, &logins);
+            reading.sentinel_users = second.and_then(sentinel_users).unwrap_or_default();
+        }
         if expected.lacks_sentinels {
             reading.listen_for_sentinels(&mut client)?;
         }
@@ -181,8 +195,8 @@ impl Reading {
         self.info.get(name).map_or("", String::as_str)
     }
 
-    /// True if it replies `OOM` or `MISCONF` to a write (`processCommand` in `server.c`).
-    pub(super) fn refuses_writes(&self) -> bool {
+    /// Why it replies `OOM` or `MISCONF` to a write as a master (`processCommand` in `server.c`).
+    pub(super) fn write_obstacle(&self) -> Option<Obstacle> {
         let bytes = |name: &str| self.field(name).parse::<u64>().unwrap_or(0);
         let counted = bytes("used_memory").saturating_sub(bytes("mem_not_counted_for_evict"));
         let is_full = bytes("maxmemory") > 0
@@ -198,7 +212,13 @@ impl Reading {
             && !is_set_to("stop-writes-on-bgsave-error", "no");
         let cannot_append =
             self.field("aof_enabled") == "1" && self.field("aof_last_write_status") == "err";
-        is_full || cannot_save || cannot_append
+        if is_full {
+            Some(Obstacle::Memory)
+        } else if cannot_save || cannot_append {
+            Some(Obstacle::Disk)
+        } else {
+            None
+        }
     }
 
     pub(super) fn run_id(&self) -> &str {
@@ -257,6 +277,14 @@ impl Reading {
         reports.extend(self.monitors.iter().flat_map(Monitor::reports).cloned());
         reports
     }
+}
+
+/// Each Sentinel has one subscribed connection, which it names `sentinel-ID-pubsub`.
+fn sentinel_users(mut client: Client) -> Result<Vec<String>, Mishap> {
+    let list = client.call(&["CLIENT", "LIST", "TYPE", "pubsub"])?.text().unwrap_or_default();
+    let lines = list.lines().filter(|line| line.contains(" name=sentinel-"));
+    let fields = lines.flat_map(|line| line.split(' '));
+    Ok(fields.filter_map(|field| field.strip_prefix("user=")).map(str::to_owned).collect())
 }
 
 impl Monitor {

@@ -4,11 +4,18 @@ use std::collections::BTreeMap;
 
 use partitura::Problem;
 
-use super::reading::{Expected, Reading, Report};
+use super::reading::{Expected, Monitor, Reading, Report};
 use crate::deployment::Address;
 use crate::running::connection::Mishap;
 use crate::running::target::Target;
 use crate::running::{MEMBERS_MAX, in_parallel, too_many_members};
+
+const SENTINEL_LOGIN: &str = "set PARTITURA_SENTINEL_AUTH or give `--sentinel-password`; \
+    an ACL user also needs `--sentinel-user`";
+const SERVER_LOGIN: &str =
+    "set REDISCLI_AUTH or give `--password`; an ACL user also needs `--user`";
+const OUT_OF_REACH: &str =
+    "audit from a host that reaches all members; a forwarded port reaches only one";
 
 /// The answers of all processes. One process can have several addresses, such as a name and an IP
 /// address, or a port that is forwarded to it.
@@ -55,7 +62,37 @@ impl Survey {
             }
         }
         survey.choose_names();
+        for report in survey.reports.values().flatten() {
+            survey.check(target, report)?;
+        }
         Ok(survey)
+    }
+
+    /// Fails if a verdict without the reading of this member would be a guess.
+    fn check(&self, target: &Target, report: &Report) -> Result<(), Problem> {
+        let Err(mishap) = self.reading(&report.address) else { return Ok(()) };
+        let has_read_peer = self.readings().any(|it| it.is_sentinel() == report.is_sentinel);
+        if !mishap.is_fatal() && (has_read_peer || !report.is_up) {
+            return Ok(());
+        }
+        let noun = if report.is_sentinel { "Sentinel" } else { "member" };
+        let mut problem = mishap.problem(target);
+        problem.what = format!("{noun} {}: {}", report.address, problem.what);
+        if mishap.is_of_login() {
+            let hint = if report.is_sentinel { SENTINEL_LOGIN } else { SERVER_LOGIN };
+            problem.hint = Some(hint.to_owned());
+        } else if matches!(mishap, Mishap::UnknownName | Mishap::Unreachable(_)) {
+            problem.what.push_str(", although it is reported as up");
+            problem.hint = Some(OUT_OF_REACH.to_owned());
+        }
+        Err(problem)
+    }
+
+    /// The number of Sentinels that report a connection to the server with this name.
+    pub(super) fn watchers(&self, server: &Address) -> usize {
+        let monitors = self.readings().flat_map(|reading| &reading.monitors);
+        let reports = monitors.flat_map(Monitor::reports);
+        reports.filter(|report| report.is_up && self.name(&report.address) == *server).count()
     }
 
     fn add(&mut self, address: Address, answer: Result<Reading, Mishap>) {

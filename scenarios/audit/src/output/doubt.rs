@@ -1,0 +1,77 @@
+//! Which conditions can turn a verdict, and whether they leave it undecided.
+
+use super::Output;
+use crate::deployment::{Condition, Supports};
+use crate::effect::Writes;
+
+impl Output<'_> {
+    /// True if a guess about running servers can turn the verdict. An audit of files only states
+    /// its conditions.
+    pub fn is_undecided(&self) -> bool {
+        if !self.audit.setup.deployment.is_running {
+            return false;
+        }
+        let is_outage_open = self.conditions().any(|condition| self.depends_on(condition));
+        let is_loss_open = self.is_loss_open();
+        let fails_anyway = (!self.survives() && !is_outage_open)
+            || (self.excessive_loss().is_some() && !is_loss_open);
+        (is_outage_open || is_loss_open) && !fails_anyway
+    }
+
+    /// Whether the first line of the verdict can turn if a condition does not hold.
+    pub(super) fn depends_on(&self, condition: &Condition) -> bool {
+        if *condition == Condition::SinceRedis7 && self.audit.stops_before_redis_7 {
+            return false;
+        }
+        // The servers report that stop themselves.
+        if !self.audit.setup.deployment.stopped.is_empty() {
+            return false;
+        }
+        match condition.supports() {
+            Supports::Success => self.survives(),
+            Supports::Failure => !self.survives(),
+            Supports::Either => true,
+            Supports::Outage | Supports::OutageAndLoss => {
+                let always_resume = self.rows().all(|(_, row)| row.summary.writes != Writes::Stop);
+                self.limits.outage.is_some() && always_resume
+            }
+            Supports::Loss => false,
+        }
+    }
+
+    /// Whether a guess about running servers can move the loss across its limit.
+    pub(super) fn loss_depends_on(&self, condition: &Condition) -> bool {
+        let changes_loss = matches!(condition.supports(), Supports::Loss | Supports::OutageAndLoss);
+        changes_loss && self.limits.loss.is_some()
+    }
+
+    pub(super) fn is_loss_open(&self) -> bool {
+        self.conditions().any(|condition| self.loss_depends_on(condition))
+    }
+
+    pub(super) fn is_in_verdict(&self, condition: &Condition) -> bool {
+        self.depends_on(condition) || (self.loss_depends_on(condition) && self.is_undecided())
+    }
+
+    /// Replaces the mark of a result that is undecided.
+    pub(super) fn with_doubt(&self, result: String) -> String {
+        if self.is_undecided() {
+            format!("? undecided: {}", result.trim_start_matches(['✓', '✕', ' ']))
+        } else {
+            result
+        }
+    }
+
+    /// Sentences on the guesses that change the numbers in the rows, but not the verdict.
+    pub(super) fn minor_guesses(&self) -> Vec<String> {
+        let of_numbers = [Supports::Outage, Supports::Loss, Supports::OutageAndLoss];
+        let mut sentences = Vec::new();
+        for condition in self.conditions() {
+            let Condition::Unshown { clause, supports, .. } = condition else { continue };
+            if of_numbers.contains(supports) && !self.is_in_verdict(condition) {
+                sentences.push(format!("The table assumes that {clause}."));
+            }
+        }
+        sentences
+    }
+}

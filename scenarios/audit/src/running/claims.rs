@@ -1,0 +1,101 @@
+//! Facts that are no settings, and that the servers do not reveal. `--set confirm=…` states them.
+
+use partitura::document::quoted;
+
+use super::snapshot::{Duty, Group, Member, State};
+use crate::deployment::{Condition, Kind, Process, Supports, System};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Claim {
+    NoSentinels,
+    RenamedCommands,
+    SentinelRights,
+    ReplicaLogins,
+}
+
+impl Claim {
+    pub(super) const ALL: [Self; 4] =
+        [Self::NoSentinels, Self::RenamedCommands, Self::SentinelRights, Self::ReplicaLogins];
+
+    const fn word(self) -> &'static str {
+        match self {
+            Self::NoSentinels => "no-sentinels",
+            Self::RenamedCommands => "renamed-commands",
+            Self::SentinelRights => "sentinel-rights",
+            Self::ReplicaLogins => "replica-logins",
+        }
+    }
+
+    pub(crate) fn parse(word: &str) -> Result<Self, String> {
+        let found = Self::ALL.into_iter().find(|claim| claim.word() == word);
+        found.ok_or_else(|| {
+            format!("the value must be one of {}", quoted(&Self::ALL.map(Self::word)))
+        })
+    }
+
+    /// True if the readings of a group neither prove nor refute it.
+    pub(super) fn is_open(self, group: &Group, system: &System) -> bool {
+        let is_monitored = group.kind == Kind::Sentinel;
+        let mut replicas = group.members.iter().filter(|member| {
+            matches!(member.role, Duty::Replica { .. }) && member.state != State::Down
+        });
+        match self {
+            Self::NoSentinels => group.may_have_sentinels && replicas.next().is_some(),
+            Self::RenamedCommands => is_monitored && replicas.any(|it| it.has_renamed_commands),
+            Self::SentinelRights => {
+                let has_acl = !system.is_before(&[6]);
+                is_monitored && has_acl && replicas.any(Member::may_limit_sentinels)
+            }
+            Self::ReplicaLogins => {
+                replicas.any(|it| it.logins.is_none())
+                    || !crate::access::conditions(system).is_empty()
+            }
+        }
+    }
+
+    /// `None` if it is known, confirmed, or without effect.
+    pub(super) fn condition(self, system: &System) -> Option<Condition> {
+        let System { name, processes, .. } = system;
+        if !processes.iter().any(|process| process.gaps.unconfirmed.contains(&self)) {
+            return None;
+        }
+        // The present links are known, and only such a master needs new ones to take writes.
+        let needs_replicas = |process: &Process| process.number("min-replicas-to-write") > Some(0);
+        if self == Self::ReplicaLogins && !processes.iter().any(needs_replicas) {
+            return None;
+        }
+        let (clause, check) = match self {
+            Self::NoSentinels => (
+                format!("no Sentinel monitors {name} (its announcements are unread)"),
+                "otherwise give the address of a Sentinel",
+            ),
+            Self::RenamedCommands => (
+                format!("the Sentinels of {name} know the commands that are renamed"),
+                "check `sentinel rename-command` for `SLAVEOF`, `CONFIG`, `CLIENT` and `EXEC`",
+            ),
+            Self::SentinelRights => (
+                format!("the ACL user of the Sentinels of {name} may run a failover"),
+                "check in `ACL LIST` that it has \
+                 `+info +multi +slaveof +config|rewrite +client|kill +exec`",
+            ),
+            Self::ReplicaLogins => (
+                format!("the replicas of {name} can log in to each other"),
+                "check `masteruser` and `masterauth` on each server",
+            ),
+        };
+        let cure = format!("{check}; `--set confirm={}` confirms the condition", self.word());
+        let supports =
+            if self == Self::NoSentinels { Supports::Failure } else { Supports::Success };
+        Some(Condition::Unshown { clause, cure, supports })
+    }
+}
+
+impl Member {
+    fn may_limit_sentinels(&self) -> bool {
+        if self.shows_sentinel_rights {
+            return false;
+        }
+        let accounts = self.logins.as_ref().and_then(|logins| logins.users.as_ref());
+        accounts.is_none_or(|all| all.iter().any(|it| it.is_on && !it.has_all_commands))
+    }
+}
