@@ -96,9 +96,14 @@ impl<'t> Claim<'t> {
     }
 }
 
-/// For a violation without a witness: the last fact, write or start of the first node that it
-/// names, or else of any server.
+/// For a violation without a witness: the last change of an exposed value. Otherwise the last fact,
+/// write or start of the first node that it names, or else of any server.
 fn last_change<'t>(index: &Index<'t>, violated: &TraceEvent) -> Option<&'t TraceEvent> {
+    if index.is_own_code
+        && let Some(step) = super::own_code::last_changes(index, violated).first()
+    {
+        return Some(step);
+    }
     let named = index.named_nodes(violated).first().copied();
     index.events.iter().rev().copied().find(|event| {
         let is_change = is_decision(event)

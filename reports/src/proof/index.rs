@@ -22,6 +22,8 @@ pub(super) type Shape = (Option<NodeId>, Option<NodeId>, BTreeSet<&'static str>)
 pub(super) struct Index<'t> {
     pub(super) trace: &'t Trace,
     pub(super) end: Instant,
+    /// True if the servers are the code of a user.
+    pub(super) is_own_code: bool,
     /// By id, without snapshots.
     pub(super) events: Vec<&'t TraceEvent>,
     /// The effects of each input, and the arrivals, losses and copies of each message.
@@ -114,7 +116,8 @@ impl<'t> Index<'t> {
                 consequences.entry(cause).or_default().push(event);
             }
         }
-        let mut index = Self { trace, end, events, consequences, views: BTreeMap::new() };
+        let mut index =
+            Self { trace, end, is_own_code: false, events, consequences, views: BTreeMap::new() };
         for event in trace.events.iter().take_while(|event| event.at <= end) {
             let (EventKind::Viewed(view), Some(node)) = (&event.what, event.node) else { continue };
             // The snapshot at a crash shows the disk.

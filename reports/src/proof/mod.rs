@@ -13,6 +13,7 @@ mod experiments;
 mod faults;
 mod index;
 mod outage;
+mod own_code;
 mod paths;
 mod phrases;
 mod picture;
@@ -88,13 +89,20 @@ impl Account {
     /// The account of the violation of an invariant.
     pub(crate) fn of(report: &Report, invariant: &str, detail: Detail) -> Option<Self> {
         let kind = report.info(invariant).map_or(InvariantKind::Safety, |info| info.kind);
-        Self::in_trace(&report.trace, invariant, kind, detail)
+        Self::in_trace(&report.trace, invariant, kind, detail, own_code::runs_in(report))
     }
 
-    fn in_trace(trace: &Trace, name: &str, kind: InvariantKind, detail: Detail) -> Option<Self> {
+    fn in_trace(
+        trace: &Trace,
+        name: &str,
+        kind: InvariantKind,
+        detail: Detail,
+        is_own_code: bool,
+    ) -> Option<Self> {
         let (violated, invariant) = violations(trace).find(|(_, own)| *own == name)?;
         let EventKind::Violated { why, .. } = &violated.what else { return None };
-        let index = Index::until(trace, claim::end(trace, violated));
+        let mut index = Index::until(trace, claim::end(trace, violated));
+        index.is_own_code = is_own_code;
         let is_liveness = kind == InvariantKind::Liveness && stuck::is_waiting(&index, violated);
         let claim =
             if is_liveness { stuck::claim(&index, violated) } else { Claim::of(&index, violated) };
@@ -216,7 +224,7 @@ pub fn rows(report: &Report) -> Option<String> {
 
 /// Explains a violation in a few sentences, oldest first. Empty if there is none.
 pub fn why(trace: &Trace, invariant: &str) -> Vec<String> {
-    let account = Account::in_trace(trace, invariant, InvariantKind::Safety, Detail::Lesson);
+    let account = Account::in_trace(trace, invariant, InvariantKind::Safety, Detail::Lesson, false);
     account.map(|account| account.texts()).unwrap_or_default()
 }
 

@@ -8,7 +8,7 @@ use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, TraceEvent};
 use super::claim::Claim;
 use super::index::{Index, Shape, is_decision, is_input, is_routine};
 use super::paths::Paths;
-use super::{faults, stuck};
+use super::{faults, own_code, stuck};
 use crate::report::shows_at;
 use crate::sort::Sort;
 
@@ -58,6 +58,12 @@ impl<'t> Selection<'t> {
             }
         }
         let mut selection = Self::new(index, paths, violated);
+        if index.is_own_code {
+            for sent in own_code::losses(index, claim) {
+                selection.paths.add_event(index, sent);
+                selection.add_if_room(|paths| paths.follow_triggers(index, sent, HOPS[0]));
+            }
+        }
         let sides = claim.sides.iter().rev().map(|side| index.step_of(side.event));
         let others = selection.paths.steps.values().rev().copied();
         let sides = sides.filter(|step| !is_heartbeat(index, step));
@@ -102,6 +108,14 @@ impl<'t> Selection<'t> {
     }
 
     fn complete(&mut self, index: &Index<'t>, violated: &TraceEvent) {
+        if index.is_own_code {
+            for step in own_code::last_changes(index, violated) {
+                if step.id <= self.last {
+                    self.paths.add_step(step);
+                    self.add_if_room(|paths| paths.follow_triggers(index, step, 1));
+                }
+            }
+        }
         self.faults = faults::of(index, &self.paths, violated, self.last);
         for node in self.paths.nodes().into_iter().filter(|node| !index.is_client(*node)) {
             for step in self.origins(index, node) {

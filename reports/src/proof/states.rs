@@ -58,7 +58,10 @@ impl States {
             let role = standing.map_or_else(|| "down".to_owned(), |it| index.standing(it));
             translate(&role).into_owned()
         };
-        states.add(&translate("role"), moments.iter().map(role).collect());
+        let exposes_role = views.iter().flat_map(|view| &view.rows).any(|row| row.name == "role");
+        if !(index.is_own_code && exposes_role) {
+            states.add(&translate("role"), moments.iter().map(role).collect());
+        }
         for entry in entries(&views) {
             let value = |view: &&NodeView| {
                 let cell = view.cells.iter().find(|cell| cell.index == entry);
@@ -91,9 +94,23 @@ impl States {
         }
         let differs = values.iter().any(|value| *value != values[0]);
         let room = WIDTH / values.len();
-        let values = values.into_iter().map(|value| shortened(&one_line(&value), room)).collect();
+        let whole: Vec<String> = values.iter().map(|value| one_line(value).to_string()).collect();
+        let mut values: Vec<String> = whole.iter().map(|value| shortened(value, room)).collect();
+        if differs && values.iter().all(|value| *value == values[0]) {
+            values = from_difference(&whole, room);
+        }
         self.lines.push(StateLine { name: name.to_owned(), values, differs });
     }
+}
+
+/// The values from shortly before the first character in which they differ.
+fn from_difference(values: &[String], room: usize) -> Vec<String> {
+    let shared = |value: &String| {
+        value.chars().zip(values[0].chars()).take_while(|(own, first)| own == first).count()
+    };
+    let skipped = values.iter().map(shared).min().unwrap_or(0).saturating_sub(room / 3);
+    let rest = |value: &String| format!("…{}", value.chars().skip(skipped).collect::<String>());
+    values.iter().map(|value| shortened(&rest(value), room)).collect()
 }
 
 fn moments<'t>(index: &Index<'t>, claim: &Claim<'t>, selection: &Selection<'t>) -> Vec<Moment<'t>> {

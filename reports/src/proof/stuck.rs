@@ -1,6 +1,6 @@
 //! A liveness property: the node that is stuck, what it has tried, and what it still waits for.
 
-use sim_engine::{Ending, EventId, EventKind, NodeId, TraceEvent};
+use sim_engine::{Duration, Ending, EventId, EventKind, NodeId, TraceEvent};
 
 use super::claim::{Claim, Side, declared, witnesses};
 use super::index::{Index, is_decision, is_loss, is_routine, receiver};
@@ -12,6 +12,8 @@ use crate::story::words;
 const HOPS_MAX: usize = 4;
 /// The timers of a node that are named.
 const TIMERS_MAX: usize = 4;
+/// A timer that lasts so long stands for none.
+const NEVER: Duration = Duration::secs(30 * 86_400);
 
 /// False if a liveness property is refuted by results, such as a late read that lacks an update.
 /// Nobody waits then, and its claim is a contradiction like that of a safety property.
@@ -52,6 +54,12 @@ pub(super) fn claim<'t>(index: &Index<'t>, violated: &'t TraceEvent) -> Claim<'t
 
 /// A node with its last change of state, and what the invariant misses.
 fn as_it_stands<'t>(index: &Index<'t>, node: NodeId, violated: &TraceEvent) -> Option<Side<'t>> {
+    if index.is_own_code {
+        let mut changes = super::own_code::last_changes(index, violated).into_iter();
+        if let Some(step) = changes.find(|step| step.node == Some(node)) {
+            return Side::of_violation(step, violated);
+        }
+    }
     Side::of_violation(last_change(index, node)?, violated)
 }
 
@@ -128,7 +136,7 @@ pub(super) fn timers(index: &Index<'_>, node: NodeId) -> Option<String> {
     let mut running = Vec::new();
     for setting in index.trace.timers() {
         let is_running = setting.set <= last.id && setting.ended.is_none_or(|end| end > last.id);
-        if setting.node == node && is_running {
+        if setting.node == node && is_running && setting.due < index.end + NEVER {
             running.push((setting.due, setting.timer));
         }
     }

@@ -1,10 +1,10 @@
 //! The selection of rows, on small traces.
 
-use sim_engine::{CrashCause, DropCause, EventId, EventKind, InvariantKind};
+use sim_engine::{CrashCause, DropCause, Ending, EventId, EventKind, InvariantKind, Reply};
 
 use super::Account;
 use crate::preset::Detail;
-use crate::sample::{Script, ms};
+use crate::sample::{Script, ms, write};
 
 const PING: (&str, &str, u64) = ("Ping", "~ping", 1);
 
@@ -19,7 +19,8 @@ fn account(
     script.push(ms(at), None, None, violated);
     let trace = script.trace(ms(at));
     move |(kind, detail)| {
-        let account = Account::in_trace(&trace, "rule", kind, detail).expect("it is violated");
+        let account =
+            Account::in_trace(&trace, "rule", kind, detail, false).expect("it is violated");
         account.text(&|_, text| text.to_owned()).lines().map(squeezed).collect()
     }
 }
@@ -145,4 +146,26 @@ fn a_stuck_node_has_its_last_change_and_its_repetitions_once() {
         "Steps of this kind occur 3 times from 20 ms on.",
     ];
     assert_eq!(lines, expected);
+}
+
+#[test]
+fn in_own_code_an_update_is_followed_to_its_loss_on_a_later_hop() {
+    let mut script = Script::new(3, 1);
+    let share = ("Share", "share", 0);
+    let (update, invoked) = script.invoke(ms(1), "c1", write("x", 1));
+    let request = script.send(ms(1), ("c1", "n1"), share, Some(invoked));
+    let at_n1 = script.deliver(ms(2), request);
+    let first_hop = script.send(ms(2), ("n1", "n2"), share, Some(at_n1));
+    let at_n2 = script.deliver(ms(3), first_hop);
+    let second_hop = script.send(ms(3), ("n2", "n3"), share, Some(at_n2));
+    script.drop(ms(3), second_hop, DropCause::Partition);
+    let done = script.finish(ms(4), "c1", update, Ending::Ok(Reply::Done), None);
+    let why = "the value is lost".to_owned();
+    let violated = EventKind::Violated { invariant: "rule", why, witness: vec![done] };
+    script.push(ms(4), None, None, violated);
+    let trace = script.trace(ms(4));
+
+    let account = Account::in_trace(&trace, "rule", InvariantKind::Safety, Detail::Lesson, true);
+    let text = account.expect("it is violated").text(&|_, text| text.to_owned());
+    assert!(text.contains("n2 receives share from n1; sends share to n3✕"), "{text}");
 }

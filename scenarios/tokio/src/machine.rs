@@ -157,6 +157,12 @@ impl<T> Lock<T> {
     pub(crate) fn lock(&self) -> MutexGuard<'_, T> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
+
+    /// For the functions of C, which a panic calls while its task may hold the lock.
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    pub(crate) fn try_lock(&self) -> Option<MutexGuard<'_, T>> {
+        self.0.try_lock().ok()
+    }
 }
 
 thread_local! {

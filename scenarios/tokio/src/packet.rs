@@ -47,7 +47,12 @@ impl Packet {
 pub(crate) fn excerpt(bytes: &[u8]) -> String {
     const BYTES_MAX: usize = 60;
     let start = &bytes[..bytes.len().min(BYTES_MAX)];
-    let line = start.split(|byte| b"\r\n".contains(byte)).next().unwrap_or_default();
+    let mut lines = start.split(|byte| b"\r\n".contains(byte));
+    let first = lines.next().unwrap_or_default();
+    // In the protocol of Redis, a line with a length precedes each word.
+    let is_length = |line: &[u8]| matches!(line, [b'*' | b'$', b'0'..=b'9', ..]);
+    let words: Vec<&[u8]> = lines.filter(|line| !line.is_empty() && !is_length(line)).collect();
+    let line = if is_length(first) && !words.is_empty() { &words.join(&b' ') } else { first };
     let is_text = line.iter().all(|byte| byte.is_ascii_graphic() || *byte == b' ');
     match bytes.len() {
         _ if is_text && !line.is_empty() => String::from_utf8_lossy(line).into_owned(),

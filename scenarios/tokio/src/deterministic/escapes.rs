@@ -4,14 +4,17 @@
 
 use std::backtrace::Backtrace;
 use std::cell::Cell;
-use std::ffi::{c_char, c_int, c_uint, c_void};
+use std::ffi::{CStr, OsStr, c_char, c_int, c_uint, c_void};
 use std::mem::{MaybeUninit, transmute};
+use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
 use std::sync::OnceLock;
 
 pub use libc::{iovec, off64_t, pthread_attr_t, pthread_t, sockaddr, socklen_t};
 use partitura::cluster::hosting::count_as_panic;
 
 use super::glibc::Hidden;
+use crate::machine::current;
 
 const THREAD: Escape = Escape {
     does: "starts a thread",
@@ -22,6 +25,9 @@ const CREATE: Escape = Escape { does: "creates or empties a real file", hint: OW
 const RENAME: Escape = Escape { does: "renames a real file", hint: OWN_FILES };
 const REMOVE: Escape = Escape { does: "removes a real file", hint: OWN_FILES };
 const SYNC: Escape = Escape { does: "syncs a real file", hint: OWN_FILES };
+const FOLDER: Escape = Escape { does: "creates a real folder", hint: SAME_FILES };
+const LOOK: Escape =
+    Escape { does: "looks for a simulated file on the real disk", hint: SAME_FILES };
 const SOCKET: Escape = Escape {
     does: "opens a real socket",
     hint: "use `partitura_tokio::net`; a library gets it if its manifest names \
@@ -29,6 +35,9 @@ const SOCKET: Escape = Escape {
 };
 const OWN_FILES: &str = "no simulated crash reaches that file; use `partitura_tokio::fs`, and \
                          send logs to stderr";
+
+const SAME_FILES: &str = "`std::fs` and `Path::exists` do not see the simulated files; use \
+                          `partitura_tokio::fs`, such as its `try_exists` or `create_dir_all`";
 
 /// The crates whose frames are not the place of a call.
 const PLUMBING: [&str; 7] = ["std", "core", "alloc", "tokio", "mio", "socket2", "partitura_tokio"];
@@ -133,6 +142,26 @@ unsafe fn notice_if_present(escape: &Escape, path: *const c_char, call: &str) {
     if IS_WATCHED.get() && unsafe { libc::access(path, libc::F_OK) } == 0 {
         notice(escape, call);
     }
+    // SAFETY: as above.
+    unsafe { notice_if_simulated(path, call) };
+}
+
+/// The real disk answers wrongly for a path that the server has made. Others, such as that of a
+/// certificate, may be read.
+///
+/// # Safety
+///
+/// The path must be null or a string of C.
+unsafe fn notice_if_simulated(path: *const c_char, call: &str) {
+    if !IS_WATCHED.get() || path.is_null() {
+        return;
+    }
+    // SAFETY: the caller vouches for the path.
+    let path = Path::new(OsStr::from_bytes(unsafe { CStr::from_ptr(path) }.to_bytes()));
+    let is_simulated = current("fs").files.try_lock().is_some_and(|files| files.has(path));
+    if is_simulated {
+        notice(&LOOK, call);
+    }
 }
 
 /// Only the opened descriptor shows whether the path is that of a file or of a device.
@@ -143,6 +172,8 @@ unsafe fn notice_if_present(escape: &Escape, path: *const c_char, call: &str) {
 pub unsafe fn open64(path: *const c_char, flags: c_int, mode: c_uint) -> c_int {
     type Real = unsafe extern "C" fn(*const c_char, c_int, ...) -> c_int;
     static REAL: Hidden = Hidden::new(c"open64");
+    // SAFETY: the caller vouches for the path.
+    unsafe { notice_if_simulated(path, "open") };
     // SAFETY: the function of glibc has this type, and the caller vouches for the rest.
     let descriptor = unsafe { transmute::<*mut c_void, Real>(REAL.address())(path, flags, mode) };
     if flags & (libc::O_CREAT | libc::O_TRUNC) != 0 {
@@ -200,6 +231,27 @@ forwarded! {
         // SAFETY: as above.
         unsafe { notice_if_present(&REMOVE, path, "unlink") };
     }
+    statx c"statx" (
+        folder: c_int, path: *const c_char, flags: c_int, mask: c_uint, status: *mut c_void
+    ) -> c_int {
+        if folder == libc::AT_FDCWD {
+            // SAFETY: as above.
+            unsafe { notice_if_simulated(path, "statx") };
+        }
+    }
+    opendir c"opendir" (path: *const c_char) -> *mut c_void {
+        // SAFETY: as above.
+        unsafe { notice_if_simulated(path, "opendir") };
+    }
+    rmdir c"rmdir" (path: *const c_char) -> c_int {
+        // SAFETY: as above.
+        unsafe { notice_if_present(&REMOVE, path, "rmdir") };
+    }
+    mkdir c"mkdir" (path: *const c_char, mode: c_uint) -> c_int {
+        if notice(&FOLDER, "mkdir") {
+            return refused();
+        }
+    }
     fsync c"fsync" (descriptor: c_int) -> c_int {
         notice(&SYNC, "fsync");
     }
@@ -218,7 +270,7 @@ forwarded! {
     }
 }
 
-/// The address of a simulated server can be that of a real host, so such a call does not happen.
+/// The address or the path of a simulated server can be a real one, so the call does not happen.
 fn refused() -> c_int {
     // SAFETY: each thread has its `errno`.
     unsafe { libc::__errno_location().write(libc::EACCES) };

@@ -33,13 +33,12 @@ impl Watch {
 /// Lets `Instant`, `SystemTime`, the order of a `HashMap` and `rand` follow the seed in all runs of
 /// this test binary. Write it once, outside of any function.
 ///
-/// A server that starts a thread, writes or syncs a real file, or opens a real socket then ends its
-/// test with the call and its place.
+/// A server that starts a thread, changes a real file, looks for a simulated one with `std::fs`, or
+/// opens a real socket then ends its test with the call and its place.
 ///
-/// It defines these functions of C, and each run gets a fresh thread: `clock_gettime`, `getrandom`,
-/// `syscall`, `pthread_create`, `write`, `writev`, `pwrite64`, `fsync`, `fdatasync`, `bind` and
-/// `connect`. On all other threads, they call those of the system. It works on Linux with glibc,
-/// and does nothing elsewhere.
+/// It defines the functions of C for these purposes, such as `clock_gettime`, `getrandom`, `write`
+/// and `connect`, and each run gets a fresh thread. On all other threads, they call those of the
+/// system. It works on Linux with glibc, and does nothing elsewhere.
 ///
 /// ```
 /// partitura_tokio::deterministic!();
@@ -71,6 +70,16 @@ macro_rules! deterministic {
                 open64(path: *const c_char, flags: c_int, mode: c_uint) -> c_int;
                 rename(from: *const c_char, to: *const c_char) -> c_int;
                 unlink(path: *const c_char) -> c_int;
+                statx(
+                    folder: c_int,
+                    path: *const c_char,
+                    flags: c_int,
+                    mask: c_uint,
+                    status: *mut c_void
+                ) -> c_int;
+                opendir(path: *const c_char) -> *mut c_void;
+                rmdir(path: *const c_char) -> c_int;
+                mkdir(path: *const c_char, mode: c_uint) -> c_int;
                 fsync(descriptor: c_int) -> c_int;
                 fdatasync(descriptor: c_int) -> c_int;
                 bind(descriptor: c_int, address: *const sockaddr, size: socklen_t) -> c_int;

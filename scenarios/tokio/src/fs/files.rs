@@ -42,6 +42,13 @@ impl Files {
         let Recovery { visible: tree, last_inode, .. } = recovery;
         (Self { tree, last_inode }, states)
     }
+
+    /// Returns `true` if the server has made this path. The root counts once it has an entry.
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    pub(crate) fn has(&self, path: &Path) -> bool {
+        let is_named = path.file_name().is_some();
+        self.tree.find(path).is_ok_and(|it| is_named || self.tree.entries(it).next().is_some())
+    }
 }
 
 /// The caption for the operations that a power failure has lost. The last ones matter most.

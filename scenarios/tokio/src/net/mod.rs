@@ -15,6 +15,8 @@
 
 mod address;
 mod connection;
+#[cfg(unix)]
+mod descriptor;
 mod listener;
 mod socket;
 mod sockets;

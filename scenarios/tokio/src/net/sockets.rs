@@ -23,6 +23,8 @@ const DATAGRAMS_MAX: usize = 1_024;
 
 pub(crate) struct Sockets {
     pub(super) connections: BTreeMap<Link, Arc<Connection>>,
+    /// The connections between `into_std` and `from_std`, by their descriptors.
+    pub(super) lent: BTreeMap<i32, Arc<Connection>>,
     pub(super) listeners: Bound<Arc<Connection>>,
     pub(super) receivers: Bound<(Vec<u8>, SocketAddr)>,
     /// It begins anywhere, so that a restarted process seldom repeats its ports.
@@ -67,6 +69,7 @@ impl Sockets {
         let last_port = EPHEMERAL.clone().nth(random_index(rng, EPHEMERAL.len()));
         Self {
             connections: BTreeMap::new(),
+            lent: BTreeMap::new(),
             listeners: Bound(Vec::new()),
             receivers: Bound(Vec::new()),
             last_port: last_port.expect("the index is in the range"),

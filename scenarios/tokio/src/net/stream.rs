@@ -39,8 +39,13 @@ impl TcpStream {
         Err(last_error.expect("there is an address"))
     }
 
-    /// Fails: a real socket cannot join the simulation.
-    pub fn from_std(_real: std::net::TcpStream) -> io::Result<Self> {
+    /// Undoes `into_std`. Any other socket fails: a real one cannot join the simulation.
+    pub fn from_std(socket: std::net::TcpStream) -> io::Result<Self> {
+        #[cfg(unix)]
+        if let Some(stream) = Self::lent_as(&socket) {
+            return Ok(stream);
+        }
+        drop(socket);
         Err(unsupported("a real socket"))
     }
 
@@ -157,24 +162,17 @@ fn copy_to(buffer: &mut [u8]) -> impl FnOnce(&[u8]) {
 
 impl Drop for TcpStream {
     fn drop(&mut self) {
-        self.connection.close(&self.node.0);
+        let is_own = |other: &Arc<Connection>| Arc::ptr_eq(other, &self.connection);
+        let is_lent = self.node.0.sockets.lock().lent.values().any(is_own);
+        if !is_lent {
+            self.connection.close(&self.node.0);
+        }
     }
 }
 
 impl AsRef<Self> for TcpStream {
     fn as_ref(&self) -> &Self {
         self
-    }
-}
-
-/// A descriptor that is no socket. Libraries such as `tonic` set options through it, in vain.
-#[cfg(unix)]
-impl std::os::fd::AsFd for TcpStream {
-    fn as_fd(&self) -> std::os::fd::BorrowedFd<'_> {
-        static NULL: std::sync::LazyLock<std::fs::File> = std::sync::LazyLock::new(|| {
-            std::fs::File::open("/dev/null").expect("each Unix has `/dev/null`")
-        });
-        NULL.as_fd()
     }
 }
 

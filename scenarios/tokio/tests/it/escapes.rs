@@ -88,3 +88,47 @@ fn a_server_can_log_to_a_device_and_read_a_real_file() {
     };
     calm(1, main).run().unwrap();
 }
+
+#[test]
+fn a_call_of_std_on_a_simulated_path_is_named() {
+    for call in ["statx", "open", "opendir", "unlink", "mkdir"] {
+        let main = move |_| async move {
+            assert!(!Path::new("data/state").exists(), "this answer is right");
+            partitura_tokio::fs::create_dir("data").await?;
+            partitura_tokio::fs::write("data/state", "1").await?;
+            match call {
+                "statx" => _ = Path::new("data/state").exists(),
+                "open" => drop(std::fs::read("data/state")),
+                "opendir" => drop(std::fs::read_dir("data")),
+                "unlink" => drop(std::fs::remove_file("data/state")),
+                _ => drop(std::fs::create_dir_all("more")),
+            }
+            Ok(())
+        };
+        let text = failure(calm(1, main).run());
+        assert!(text.contains(&format!("(`{call}`)")) && text.contains("`try_exists`"), "{text}");
+    }
+    assert!(!Path::new("more").exists());
+}
+
+#[test]
+fn options_can_be_set_through_std() {
+    use std::os::fd::AsFd;
+
+    use partitura_tokio::net::{TcpListener, TcpStream};
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+    let main = |_| async {
+        let listener = TcpListener::bind("127.0.0.1:80").await?;
+        let stream = TcpStream::connect("127.0.0.1:80").await?;
+        std::net::TcpStream::from(stream.as_fd().try_clone_to_owned()?).set_nodelay(true)?;
+        let socket = stream.into_std()?;
+        socket.set_nodelay(true)?;
+        TcpStream::from_std(socket)?.write_all(b"PING").await?;
+        let mut received = String::new();
+        listener.accept().await?.0.read_to_string(&mut received).await?;
+        assert_eq!(received, "PING");
+        Ok(())
+    };
+    calm(1, main).run().unwrap();
+}

@@ -237,3 +237,24 @@ fn a_fault_before_the_second_check_leaves_it_unjudged() {
     let result = getting_ready(false).set(crash).run();
     assert!(matches!(result, Err(TestError::Undecided { .. })), "{result:?}");
 }
+
+#[test]
+fn the_last_change_of_the_value_that_a_check_names_has_a_row() {
+    let main = |node: Node| async move {
+        for round in 0..30 {
+            let members = if node.id() == 2 && round >= 7 { vec![2] } else { vec![1, 2] };
+            node.expose("members", members);
+            node.expose("round", round);
+            tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+        }
+        Ok(())
+    };
+    let test = crate::calm(2, main).at_end("members-stay", |world| {
+        for (id, server) in world.up() {
+            let members = server.exposed::<Vec<i32>>("members").unwrap();
+            assert!(members.len() == 2, "n{id} has removed a peer");
+        }
+    });
+    let text = failure(test.run());
+    assert!(text.contains("[1, 2] → [2]"), "{text}");
+}
