@@ -97,7 +97,6 @@ impl Router<Instance> for SingleConnection {
 
     fn send(&mut self, cx: &mut Cx<'_>, pending: &Pending, out: &mut Out) {
         let token = i64::from(cx.id().number());
-        let Some(server) = self.servers.target() else { return };
         let number = pending.request.seq;
         match &mut self.connection {
             // The reply is still to come.
@@ -108,10 +107,11 @@ impl Router<Instance> for SingleConnection {
                 self.sent = Some(number);
             }
             Some(_) if self.dialing.is_waiting(cx) => {}
-            Some(_) | None => {
-                self.connection.get_or_insert(Connection::new(server, Port::Commands)).dial(out);
-                self.dialing.begin(cx, server);
+            Some(_) => {
+                self.try_next_server();
+                self.dial(cx, out);
             }
+            None => self.dial(cx, out),
         }
     }
 
@@ -162,6 +162,21 @@ impl SingleConnection {
     pub(super) fn disconnect(&mut self) {
         (self.connection, self.sent) = (None, None);
         self.dialing.end();
+    }
+
+    fn dial(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        let Some(server) = self.servers.target() else { return };
+        self.connection.get_or_insert(Connection::new(server, Port::Commands)).dial(out);
+        self.dialing.begin(cx, server);
+    }
+
+    /// A machine without power does not even refuse a connection.
+    fn try_next_server(&mut self) {
+        let silent = self.servers.target();
+        self.servers.advance();
+        if self.servers.target() != silent {
+            self.connection = None;
+        }
     }
 
     fn on_link_down(&mut self, link: LinkId<Port>, why: Disconnection) -> Next {

@@ -21,6 +21,7 @@ mod schedule;
 mod stalls;
 mod step;
 mod timers;
+mod unacknowledged;
 
 pub use branch::{Branch, BranchEnd};
 pub(crate) use by_hand::MessageAction;

@@ -7,6 +7,7 @@ use super::Simulation;
 use super::connections::RETRY_AFTER;
 use super::in_flight::Envelope;
 use super::queue::Kind;
+use super::unacknowledged::Unacknowledged;
 use crate::id::NodeId;
 use crate::network::{CorruptionMode, Fate};
 use crate::protocol::invariants::Retransmission;
@@ -20,6 +21,7 @@ pub(super) struct Stalls {
     waiting: BTreeMap<Route, Stall>,
     /// Those that have timed out. Messages are lost until one passes, which opens a new stream.
     closed: BTreeSet<Route>,
+    unacknowledged: BTreeMap<Route, Unacknowledged>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -76,6 +78,7 @@ impl<N: Node> Simulation<N> {
             return self.stall(route, envelope);
         }
         let fate = self.network.send(self.now, route.from, route.to, &envelope.message);
+        let fate = self.without_acknowledgments(route, fate);
         if !fate.is_repaired() {
             self.stalls.closed.remove(&route);
             self.update_stall_flag();
@@ -84,6 +87,20 @@ impl<N: Node> Simulation<N> {
             return self.stall(route, envelope);
         }
         self.apply_fate(envelope, fate);
+    }
+
+    /// While the way back is cut, only a few messages pass, and no new stream opens.
+    fn without_acknowledgments(&mut self, route: Route, fate: Fate) -> Fate {
+        let Some(since) = self.acknowledgments_cut_since(route.from, route.to) else { return fate };
+        if matches!(fate, Fate::Lost(_) | Fate::Held) {
+            return fate;
+        }
+        let sent = self.stalls.unacknowledged.entry(route).or_insert(Unacknowledged::NONE);
+        if sent.admit(self.now, since) && !self.stalls.closed.contains(&route) {
+            return fate;
+        }
+        self.network.affected.cut += 1;
+        Fate::Lost(DropCause::Cut)
     }
 
     fn update_stall_flag(&mut self) {
@@ -139,7 +156,8 @@ impl<N: Node> Simulation<N> {
         let mut latest = None;
         while let Some(&index) = stall.waiting.front() {
             let message = self.mail.get(index).expect("a stall owns its mail").message;
-            let mut fate = self.network.send(self.now, route.from, route.to, message);
+            let fate = self.network.send(self.now, route.from, route.to, message);
+            let mut fate = self.without_acknowledgments(route, fate);
             if fate.is_repaired() {
                 self.count_repair(fate);
                 let next = match latest {

@@ -18,7 +18,8 @@ impl Server {
     ) -> Result<(), &'static str> {
         let mut leader = self.as_leader().ok_or("it is not the leader")?;
         if target == leader.id {
-            return Err("it is already the leader");
+            // There is nothing to do, which etcd reports as a success (`MoveLeader`).
+            return Ok(());
         }
         if !leader.members.is_voter(target) {
             return Err("the target is not a voter");

@@ -65,10 +65,7 @@ impl Server {
         if access(admin).is_some() && self.postpone_admin(admin) {
             return Ok(None);
         }
-        let find = |name: &str| {
-            let found = cx.node_list().find(name).filter(|node| *node != cx.id());
-            found.ok_or(Refusal::UnknownHost)
-        };
+        let find = |name: &str| cx.node_list().find(name).ok_or(Refusal::UnknownHost);
         match admin {
             Admin::Replicaof { .. } | Admin::ReplicaofNoOne {} if self.failover.is_some() => {
                 return Err(FAILING_OVER);

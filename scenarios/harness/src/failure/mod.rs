@@ -2,6 +2,7 @@
 //! changes. Only delays are drawn from the seed; all else is listed step by step.
 
 mod allowed;
+mod defaults;
 mod fewer_nodes;
 mod folder;
 mod idle;
@@ -38,7 +39,7 @@ use sim_engine::{Duration, Outcome, Recording, ViolationRecord};
 
 use crate::check::{Scenario, read_at_most};
 use crate::document::{Document, Problem, compact};
-use crate::file::{ChaosFile, FAILURE_FORMAT, check_newer_failure};
+use crate::file::{FAILURE_FORMAT, check_newer_failure};
 use crate::file::{in_current_format, is_failure};
 use crate::run::{Prepared, Registry, prepare, run};
 use crate::sweep::Workers;
@@ -238,14 +239,18 @@ impl Failure {
         }
         check_newer_failure(origin, &document.value)?;
         let mut value = in_current_format(document)?.value;
-        value.get_mut("run").and_then(keep_pace);
+        if let Some(run) = value.get_mut("run") {
+            defaults::state_earlier(run);
+        }
         let failure = serde_json::from_value(value).map_err(|error| problem(error.to_string()))?;
         Ok(Self { registry: registry.clone(), ..failure })
     }
 
     /// Its text.
     pub fn text(&self) -> String {
-        compact(&json!(self))
+        let mut file = json!(self);
+        defaults::state_current(&mut file["run"]);
+        compact(&file)
     }
 
     /// The default name of its file, without an extension.
@@ -350,14 +355,6 @@ impl Ready {
     pub(crate) fn find_violation(&self, invariant: &str) -> Option<ViolationRecord> {
         violation_of(&self.outcome(), invariant).cloned()
     }
-}
-
-/// States the pace that the random faults of an earlier release's file had. Newer files state it.
-fn keep_pace(run: &mut Value) -> Option<()> {
-    let duration = simplify::length(&run["duration"])?;
-    let chaos = run.get_mut("chaos").filter(|chaos| chaos.is_object())?;
-    ChaosFile::deserialize(&*chaos).ok()?.times(duration).state_pace(chaos);
-    Some(())
 }
 
 fn violation_of<'o>(outcome: &'o Outcome, invariant: &str) -> Option<&'o ViolationRecord> {

@@ -254,6 +254,10 @@ pub struct NetworkFile {
     /// The share of messages that arrive twice.
     #[serde(default)]
     pub duplication: PerMillion,
+    /// Whether a `cut` of one direction spares the other, as when a proxy drops messages.
+    /// Otherwise, a connection soon stalls in both, because TCP gets no acknowledgments.
+    #[serde(default)]
+    pub proxied: bool,
 }
 
 impl Default for NetworkFile {
@@ -262,6 +266,7 @@ impl Default for NetworkFile {
             delay: usual_delay(),
             loss: PerMillion::default(),
             duplication: PerMillion::default(),
+            proxied: false,
         }
     }
 }

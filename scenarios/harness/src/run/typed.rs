@@ -67,6 +67,7 @@ pub fn build_with<P: Protocol + 'static>(
     let Planned { steps, lines, subjects } = plan_steps(file, system, &names)?;
     let lesson = super::lesson::check(file, system, &names)?;
     node_list.moving_steps = moving_steps(draft, &lines, P::KEEPS_ADDRESSES)?;
+    node_list.is_proxied = file.network.proxied;
     node_list.rely_on_disks = P::RELY_ON_DISKS;
     add_node_steps(file, &lines, &mut node_list);
     let spellings = steps.iter().filter_map(|it| spelling::<<P::Node as Node>::Admin>(it, &names));

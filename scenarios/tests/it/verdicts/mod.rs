@@ -8,6 +8,7 @@ mod judged;
 mod leases;
 mod limits;
 mod outages;
+mod real_servers;
 mod redis;
 mod servers;
 mod stores;

@@ -143,7 +143,9 @@ impl<N: Node> Simulation<N> {
     /// The first segment of a stream reaches the receiver's machine.
     fn segment_arrives(&mut self, id: StreamId) {
         let Some((from, to)) = self.route(id) else { return };
-        let is_stopped = from != to && self.network.drop_cause(from, to).is_some();
+        let is_stopped = from != to
+            && self.network.is_partitioned()
+            && (self.network.drop_cause(from, to).is_some() || self.is_beyond_window(id, from, to));
         if is_stopped || !self.hosts[to.index()].has_power {
             if let Some(stream) = self.stream(id) {
                 stream.requeue();
@@ -157,6 +159,17 @@ impl<N: Node> Simulation<N> {
         self.schedule_arrival(id);
         self.receive_segment(id, segment);
         self.remove_if_closed(id.connection());
+    }
+
+    /// Returns true if the sender lacks the acknowledgments to send the first message of a stream.
+    #[cold]
+    fn is_beyond_window(&mut self, id: StreamId, from: NodeId, to: NodeId) -> bool {
+        let now = self.now;
+        let Some(since) = self.acknowledgments_cut_since(from, to) else { return false };
+        let Some(stream) = self.stream(id) else { return false };
+        let is_beyond = stream.first_mail().is_some() && !stream.unacknowledged.admit(now, since);
+        self.network.affected.cut += u64::from(is_beyond);
+        is_beyond
     }
 
     /// Returns true if the message that arrives is lost or held. Either way it is sent again.

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use crate::engine::unacknowledged::Unacknowledged;
 use crate::id::EventId;
 use crate::protocol::node::Disconnection;
 use crate::time::{Duration, Instant};
@@ -73,6 +74,7 @@ pub(crate) struct Stream {
     losses: u32,
     /// True once the end of the stream was sent: nothing follows.
     pub(super) has_ended: bool,
+    pub(super) unacknowledged: Unacknowledged,
 }
 
 /// What is due on a stream.
@@ -87,7 +89,13 @@ pub(super) enum Due {
 
 impl Stream {
     pub(super) const fn new() -> Self {
-        Self { segments: VecDeque::new(), retry_at: Instant::NEVER, losses: 0, has_ended: false }
+        Self {
+            segments: VecDeque::new(),
+            retry_at: Instant::NEVER,
+            losses: 0,
+            has_ended: false,
+            unacknowledged: Unacknowledged::NONE,
+        }
     }
 
     #[inline]

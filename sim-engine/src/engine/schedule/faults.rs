@@ -27,6 +27,7 @@ pub(in crate::engine) struct InjectedFaults {
 #[derive(Clone, Debug)]
 struct OpenFault {
     began: EventId,
+    since: Instant,
     fault: Fault,
     /// The fault as figures show it; `None` for a heal.
     view: Option<FaultView>,
@@ -46,6 +47,12 @@ impl InjectedFaults {
     /// The active network faults and heals, oldest first.
     pub(super) fn network_faults(&self) -> impl Iterator<Item = &Fault> {
         self.open.iter().map(|open| &open.fault)
+    }
+
+    /// The begin of the oldest active fault that has cut a link.
+    pub(in crate::engine) fn cut_since(&self, from: NodeId, to: NodeId) -> Option<Instant> {
+        let cuts = |open: &&OpenFault| open.view.as_ref().is_some_and(|view| view.cuts(from, to));
+        self.open.iter().find(cuts).map(|open| open.since)
     }
 
     /// Counts an effect of an injected fault.
@@ -119,7 +126,7 @@ impl<N: Node> Simulation<N> {
             self.record(began, None, Some(cause), |_| EventKind::FaultBegan(view.clone()));
             self.declare(began, |_| fault.meanings());
         }
-        self.plan.injected_faults.open.push(OpenFault { began, fault, view });
+        self.plan.injected_faults.open.push(OpenFault { began, since: self.now, fault, view });
         self.note_slow_messages();
     }
 
@@ -148,7 +155,7 @@ impl<N: Node> Simulation<N> {
         self.plan.injected_faults.open = still.into_iter().skip(first).collect();
         self.note_slow_messages();
         let mut n = 0;
-        for OpenFault { began, fault: ended, view } in ended {
+        for OpenFault { began, fault: ended, view, .. } in ended {
             self.meter.note_change(self.now);
             n += 1;
             let event = self.next_id();

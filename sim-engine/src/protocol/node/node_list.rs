@@ -74,6 +74,9 @@ pub struct NodeList<R> {
     /// The longest round trip without faults, for the defaults of timeouts.
     #[doc(hidden)]
     pub round_trip: Duration,
+    /// Whether a proxy acknowledges segments, so that a cut of one direction spares the other.
+    #[doc(hidden)]
+    pub is_proxied: bool,
     /// By sender and receiver, when the network has last dropped a message.
     pub(crate) last_losses: BTreeMap<(NodeId, NodeId), Instant>,
     /// When nodes have last restarted.
@@ -192,6 +195,7 @@ impl<R> NodeList<R> {
             checks_every_step: false,
             panic_message: None,
             round_trip: Duration::ZERO,
+            is_proxied: false,
             last_losses: BTreeMap::new(),
             restarts: BTreeMap::new(),
             slow_until: None,

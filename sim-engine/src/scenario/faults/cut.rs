@@ -17,7 +17,8 @@ link_fault! {
     /// Cuts links. Other links still work, so a node may send without receiving, and a node
     /// connected to two sides can be a bridge. Cuts add up with each other and with a partition.
     ///
-    /// A message is lost if its link is cut when it is sent or when it would arrive.
+    /// A message is lost if its link is cut when it is sent or when it would arrive. A connection
+    /// soon stalls in the other direction, too, since its acknowledgments are lost.
     Cut {
         /// True to cut both directions.
         #[serde(default, skip_serializing_if = "Not::not")]

@@ -1,13 +1,13 @@
 //! Datagrams that travel in streams.
 
-use sim_engine::faults::{Clear, Loss};
+use sim_engine::faults::{Clear, Cut, Loss};
 use sim_engine::{
     Delay, Duration, Effects, Event, Fault, Link, Never, Node, NodeId, NodeView, Operation,
     RoleClass, Simulation, Spec, Standing, Step, StepContext,
 };
 
 use crate::common::{
-    Act, Alarm, Do, Kind, Note, balanced, crash, inject, lines, node_list, restart, tell,
+    Act, Alarm, Do, Kind, Note, balanced, crash, inject, lines, node_list, restart, tell, whom,
 };
 
 /// Sends the words that it is told to send, in streams that last 5 s without progress.
@@ -94,4 +94,13 @@ fn a_crash_ends_the_stalls_of_its_node() {
     let lines = play(800, vec![crash(900, "n1"), restart(950, "n1")]);
     assert!(lines[1].starts_with("900 n0 loses Word 1 for n1"), "{lines:?}");
     assert_eq!(lines[2..], ["1005 n1 gets Word 2 from n0"]);
+}
+
+#[test]
+fn a_stream_stalls_and_stays_closed_while_the_way_back_is_cut() {
+    let cut = Fault::Cut(Cut { from: Some(vec![whom("n1")]), to: None, both: false });
+    let lines = play(1, vec![inject(50, cut), tell(7_000, "n0", [Act::Send(1, 3)])]);
+    assert_eq!(lines[0], "105 n1 gets Word 1 from n0");
+    assert!(lines[1].starts_with("6000 n0 loses Word 2 for n1"), "{lines:?}");
+    assert!(lines[2].starts_with("7000 n0 loses Word 3 for n1"), "{lines:?}");
 }

@@ -176,7 +176,13 @@ impl Member {
                 request.finish(Reply::error("REPLICAOF not allowed in cluster mode."), out);
             }
             (Request::Admin(Admin::Inspect { key }), _) => out.emit(self.inspect(cx, *key)),
-            (Request::Admin(Admin::Failover { .. }), _) => {
+            (
+                Request::Admin(
+                    Admin::Failover { .. }
+                    | Admin::Line(AdminLine { order: Order::AbortFailover, .. }),
+                ),
+                _,
+            ) => {
                 let why =
                     "FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.";
                 request.finish(Reply::error(why), out);

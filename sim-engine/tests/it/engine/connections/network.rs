@@ -67,6 +67,32 @@ fn one_way_cut_prevents_setup() {
     assert_eq!(lines(&trace), Vec::<String>::new());
 }
 
+fn cut_of_acknowledgments() -> Fault<sim_engine::Selector> {
+    Fault::Cut(Cut { from: Some(vec![whom("n1")]), to: Some(vec![whom("n0")]), both: false })
+}
+
+#[test]
+fn sender_without_acknowledgments_stops_at_its_timeout_in_each_cut() {
+    let (_, lines) = connected(vec![
+        inject(28, cut_of_acknowledgments()),
+        transmit(30, "n0", to(1), &[1]),
+        transmit(420, "n0", to(1), &[2]),
+        transmit(440, "n0", to(1), &[3]),
+        inject(700, Fault::Heal),
+        inject(2_000, cut_of_acknowledgments()),
+        transmit(2_010, "n0", to(1), &[4]),
+        transmit(3_000, "n0", to(1), &[5]),
+    ]);
+    assert_eq!(lines, ["35 n1 gets 1", "425 n1 gets 2", "1055 n1 gets 3", "2015 n1 gets 4"]);
+}
+
+#[test]
+fn sender_without_acknowledgments_stops_after_ten_segments() {
+    let burst = transmit(30, "n0", to(1), &[1; 12]);
+    let (_, lines) = connected(vec![inject(28, cut_of_acknowledgments()), burst]);
+    assert_eq!(lines, ["35 n1 gets 1"; 10]);
+}
+
 #[test]
 fn retransmission_timeout_doubles_with_each_loss() {
     let loss = |per_million| Fault::Loss(Loss { from: None, to: None, per_million });
