@@ -63,6 +63,7 @@ class Planner:
         self.action: tuple[str, Json] = ("", {})
         # The active faults, by the event that began them.
         self.cuts: dict[int, set[Link]] = {}
+        self.partitions: dict[int, set[Link]] = {}
         self.impairments: dict[int, tuple[str, Json]] = {}
 
     def add(self, kind: str, options: Json) -> None:
@@ -112,6 +113,10 @@ class Planner:
                 if not (is_first_election and isinstance(self.system, Etcd)):
                     raise Unplayable("step `fire`")
                 self.system.first_leader = nodes[0]
+            case "heal" if options:
+                senders = select(event, options.get("from", self.names))
+                receivers = select(event, options.get("to", self.names))
+                self.heal(set(product(senders, receivers)), options.get("both", False))
             case "delay" | "loss":
                 ends = {end: select(event, options.get(end, self.names)) for end in ("from", "to")}
                 self.action = kind, options | ends
@@ -133,6 +138,16 @@ class Planner:
             self.begin_fault(event["id"], fault)
         else:
             self.end_fault(event["began"])
+        self.add_link_changes(before)
+
+    def heal(self, links: set[Link], both: bool) -> None:
+        """No event reports the heal of a part of a cut. Partitions stay."""
+        before = self.cut_links()
+        for cut in self.cuts.values():
+            cut -= links | {(b, a) for a, b in links if both}
+        self.add_link_changes(before)
+
+    def add_link_changes(self, before: set[Link]) -> None:
         after = self.cut_links()
         for kind, links in ("cut", after - before), ("heal", before - after):
             for sender, receiver in sorted(links):
@@ -143,7 +158,7 @@ class Planner:
             case {"partition": groups}:
                 side = {node: index for index, group in enumerate(groups) for node in group}
                 pairs = permutations(self.names, 2)
-                self.cuts[began] = {(a, b) for a, b in pairs if side.get(a) != side.get(b)}
+                self.partitions[began] = {(a, b) for a, b in pairs if side.get(a) != side.get(b)}
             case {"cut": cut}:
                 ends = (self.names if cut[end] == "all" else cut[end] for end in ("from", "to"))
                 links = {(a, b) for a, b in product(*ends) if a != b}
@@ -154,6 +169,7 @@ class Planner:
 
     def end_fault(self, began: int) -> None:
         self.cuts.pop(began, None)
+        self.partitions.pop(began, None)
         if self.impairments.pop(began, None):
             # `clear` ends all delays and losses, so the others begin again.
             self.add("clear", {})
@@ -161,7 +177,7 @@ class Planner:
                 self.add(*action)
 
     def cut_links(self) -> set[Link]:
-        return {link for links in self.cuts.values() for link in links}
+        return {link for links in (self.cuts | self.partitions).values() for link in links}
 
 
 def select(event: Json, selectors: str | list[str]) -> list[str]:

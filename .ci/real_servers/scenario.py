@@ -86,6 +86,13 @@ def unknown_fields(parent: str, fields: Iterable[str], known: Iterable[str]) -> 
     return [f"field `{parent}{name}`" for name in sorted(set(fields) - set(known))]
 
 
+def implies_proxy(run: Json) -> bool:
+    """Whether the run of a failure file depends on `network.proxied`, its default up to 0.1.5."""
+    actions = [step.get("do") or {} for step in run.get("steps", [])]
+    links = [action[kind] for action in actions for kind in ("cut", "heal") if action.get(kind)]
+    return "proxied" not in run.get("network", {}) and not all(it.get("both") for it in links)
+
+
 def normalize(file: Json, variant: str, system_name: str | None) -> Json:
     """Returns the scenario with its variant applied, one system, and one entry for each node."""
     if variant:
@@ -143,7 +150,9 @@ def obstacles(file: Json) -> Iterator[str]:
     yield from unknown_fields("", filter(file.get, file), FIELDS)
     yield from unknown_fields("systems.", file["systems"][0], SYSTEM_FIELDS)
     network = {name: it for name, it in file.get("network", {}).items() if it != "0%"}
-    yield from unknown_fields("network.", network, ["delay", "loss"])
+    yield from unknown_fields("network.", network, ["delay", "loss", "proxied"])
+    if network.get("proxied"):
+        yield "`network.proxied` is true"
     if "delay" in network:
         delay_bounds(network["delay"])
     if disk := file.get("disk"):

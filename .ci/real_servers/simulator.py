@@ -7,7 +7,7 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
-from .scenario import PROTOCOLS, Json, Unplayable
+from .scenario import PROTOCOLS, Json, Unplayable, implies_proxy
 
 # Most lines of a trace are messages and timers. Parsing them would take longer than the run.
 COARSE_EVENTS = [
@@ -39,6 +39,8 @@ class Simulator:
         except ValueError as error:
             raise Unplayable(f"invalid JSON: {error}") from error
         match file:
+            case {"run": {"systems": _} as scenario} if implies_proxy(scenario):
+                raise Unplayable("one-way cut in a failure file without `network.proxied`")
             case {"run": {"systems": _} as scenario} | ({"systems": _} as scenario):
                 return scenario
         raise Unplayable("no field `systems`")
