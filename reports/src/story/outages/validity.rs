@@ -3,7 +3,7 @@
 //! A part is cut wherever a fault begins or ends, or a node becomes leader. What the check reads is
 //! the same at both ends of each piece.
 
-use sim_engine::{Caption, Detail, Duration, Instant, Meaning, NodeId, TraceEvent};
+use sim_engine::{Caption, Detail, Duration, EventKind, Instant, Meaning, NodeId, TraceEvent};
 
 use super::faults::{Hindrance, Hop};
 use super::reason::{Kind, Reason};
@@ -30,9 +30,10 @@ pub(super) fn check(walk: &Walk<'_, '_>, part: Part) -> Vec<Part> {
 
 fn pieces(walk: &Walk<'_, '_>, part: &Part) -> Vec<Window> {
     let span = part.span;
+    let breaks = breaks_of_lack(walk, &part.reason);
     let faults = walk.landmarks.hindrances.iter().flat_map(|fault| [fault.from, fault.to]);
     let cuts = faults.chain(new_leaders(walk, span).into_iter().map(|(_, at)| at));
-    let cuts = cuts.chain(end_of_lack(walk, &part.reason));
+    let cuts = cuts.chain(breaks.iter().flat_map(|it| [it.from, it.to]));
     let cuts = cuts.chain(busy_times(walk, &part.reason, span).flat_map(|it| [it.from, it.to]));
     let mut cuts: Vec<Instant> = cuts.filter(|at| (span.from..span.to).contains(at)).collect();
     cuts.extend([span.from, span.to]);
@@ -52,6 +53,7 @@ fn new_leaders(walk: &Walk<'_, '_>, span: Window) -> Vec<(NodeId, Instant)> {
 fn holds(walk: &Walk<'_, '_>, reason: &Reason, span: Window) -> bool {
     let scene = walk.scene;
     let is_down = |node: NodeId| scene.is_down(node, span.from);
+    let is_current = |other: &Window| (other.from..other.to).contains(&span.from);
     match reason.kind {
         Kind::Fault if reason.template() == Some(ALL_DOWN) => {
             reason.nodes(&scene.trace.node_list).into_iter().all(is_down)
@@ -61,7 +63,7 @@ fn holds(walk: &Walk<'_, '_>, reason: &Reason, span: Window) -> bool {
             // What follows from a fault, such as a late message, can outlast it.
             named.clone().next().is_none() || named.any(|it| it.overlaps(span.from, span.to))
         }
-        Kind::Blocked if end_of_lack(walk, reason).is_some_and(|end| end <= span.from) => false,
+        Kind::Blocked if breaks_of_lack(walk, reason).iter().any(is_current) => false,
         Kind::Blocked => match &reason.caption {
             Some((node, _)) if reason.subject() == Some(*node) => !is_down(*node),
             Some((_, lack)) => !has_new_owner(walk, reason, lack, span.from),
@@ -107,26 +109,48 @@ fn reports(scene: &Scene<'_>, step: &TraceEvent, lack: &Caption) -> bool {
     meanings.any(|meaning| matches!(meaning, Meaning::Waited(wait) if wait.what == *lack))
 }
 
-/// When a node hears from a server that it has missed during the outage, after its last report of a
-/// lack. An outage that ends needs no such limit: the steps that have ended it explain that time.
-fn end_of_lack(walk: &Walk<'_, '_>, reason: &Reason) -> Option<Instant> {
-    if walk.has_ended || reason.kind != Kind::Blocked {
-        return None;
-    }
-    let scene = walk.scene;
+/// The times in which a node has what it reports as missing: from a reunion to its next report. An
+/// outage that ends needs no such limit: the steps that have ended it explain that time.
+fn breaks_of_lack(walk: &Walk<'_, '_>, reason: &Reason) -> Vec<Window> {
     // What a shard or a partition lacks does not depend on whom the reporting node reaches.
-    let (node, lack) = reason.caption.as_ref().filter(|it| reason.subject() == Some(it.0))?;
-    let mut own = scene.events_back_from(scene.trace.end).filter(|it| it.node == Some(*node));
-    let report = own.find(|step| reports(scene, step, lack))?;
+    let own_lack = reason.caption.as_ref().filter(|it| reason.subject() == Some(it.0));
+    let Some((node, lack)) = own_lack.filter(|_| !walk.has_ended && reason.kind == Kind::Blocked)
+    else {
+        return Vec::new();
+    };
+    let scene = walk.scene;
+    let mut breaks = Vec::new();
+    let mut next = Instant::NEVER;
+    let mut had_other_role = false;
+    for event in scene.events_back_from(scene.trace.end).filter(|it| it.node == Some(*node)) {
+        if let EventKind::StateChanged(standing) = event.what {
+            had_other_role |=
+                scene.standing(*node, next).is_some_and(|it| it.role != standing.role);
+        } else if reports(scene, event, lack) {
+            // A node that keeps its role until it reports the same has gained nothing.
+            if had_other_role || next == Instant::NEVER {
+                let from = reunion(walk, *node, event).filter(|at| *at < next);
+                breaks.extend(from.map(|from| Window { from, to: next }));
+            }
+            next = event.at;
+            had_other_role = false;
+        }
+    }
+    breaks
+}
+
+/// When a node, after a report, first hears from a server that it has missed during the outage.
+fn reunion(walk: &Walk<'_, '_>, node: NodeId, report: &TraceEvent) -> Option<Instant> {
+    let scene = walk.scene;
     let since = walk.rest().from.min(report.at);
     let was_cut_off = |peer: NodeId, arrival: Instant| {
-        let hop = Hop { from: *node, to: peer };
+        let hop = Hop { from: node, to: peer };
         walk.landmarks.hindrances.iter().any(|fault| {
             let has_hindered = fault.stops(hop) && fault.overlaps(since, report.at + TICK);
             has_hindered && fault.to <= arrival
         })
     };
-    let of_servers = scene.messages.iter().filter(|it| it.to == *node && !scene.is_client(it.from));
+    let of_servers = scene.messages.iter().filter(|it| it.to == node && !scene.is_client(it.from));
     // A connection also delivers what was sent during the fault.
     let arrivals = of_servers.filter_map(|message| match message.fate {
         Fate::Arrived { at, .. } if at > report.at && was_cut_off(message.from, at) => Some(at),
@@ -152,13 +176,16 @@ fn other_reason(walk: &Walk<'_, '_>, span: Window) -> Reason {
     }
     let found = [standstill::reason_in(walk, inner, so_far), standstill::of_attempt(walk, so_far)];
     let mut parts = found.into_iter().flatten().flat_map(|it| it.parts(span));
-    // A fault that has stopped one attempt does not explain why the others fail.
+    // The fault of one server that was tried does not explain why attempts at others fail.
     let is_unhindered = standstill::attempts(walk, inner).any(|(at, to)| {
         let hop = Hop { from: walk.client, to };
         let mut active = walk.landmarks.hindrances.iter().filter(|it| it.overlaps(at, at + TICK));
         !active.any(|fault| fault.stops(hop) || fault.stops(hop.back()))
     });
-    let explains_all = |part: &Part| part.reason.kind != Kind::Fault || !is_unhindered;
+    let is_tried = |node| standstill::attempts(walk, so_far).any(|(_, to)| to == node);
+    let explains_all = |Part { reason, .. }: &Part| {
+        !(is_unhindered && reason.kind == Kind::Fault && reason.subject().is_some_and(is_tried))
+    };
     let valid = parts.find(|part| explains_all(part) && holds(walk, &part.reason, span));
     valid.map_or_else(|| standstill::unexplained(walk, span), |part| part.reason)
 }
