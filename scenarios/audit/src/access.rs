@@ -311,11 +311,18 @@ impl Connection<'_> {
                 format!("that process needs a password, and `{login}` is missing"),
                 format!("Set `{login}` on {openers}"),
             ),
-            Refusal::WrongLogin => (
-                password,
-                format!("`{login}` does not match `{password}` there"),
-                format!("Make `{password}` on {to} match `{login}` on {openers}"),
-            ),
+            Refusal::WrongLogin => {
+                // Changing a password that the servers share would lock out Sentinels and clients.
+                let is_shared = self.purpose == Purpose::Replicate
+                    && password == "requirepass"
+                    && self.from.access.requirepass == self.to.access.requirepass;
+                let cure = if is_shared {
+                    format!("Make `{login}` on {openers} match `{password}` on {to}")
+                } else {
+                    format!("Make `{password}` on {to} match `{login}` on {openers}")
+                };
+                (password, format!("`{login}` does not match `{password}` there"), cure)
+            }
             Refusal::NeedlessLogin => (
                 login,
                 "that process has no password, and rejects the one of `masterauth`".to_owned(),

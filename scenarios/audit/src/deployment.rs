@@ -119,6 +119,8 @@ pub(crate) struct Process {
     pub(crate) rejects_promotion: bool,
     /// Why a failover of its running group can end without a master that takes writes.
     pub(crate) obstacle: Option<Obstacle>,
+    /// False if that obstacle is one of another replica.
+    pub(crate) has_own_obstacle: bool,
     pub(crate) access: Access,
     pub(crate) gaps: Gaps,
 }
@@ -210,6 +212,7 @@ impl Process {
             is_down: false,
             rejects_promotion: false,
             obstacle: None,
+            has_own_obstacle: false,
             access,
             gaps,
         }

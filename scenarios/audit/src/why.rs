@@ -85,6 +85,12 @@ impl Reasons {
         let parts: Vec<&OutageReason> = recorded.into_iter().flatten().filter(holds).collect();
         let clause = |part: &OutageReason| {
             let setting = if has_own_setting(part) { None } else { part.setting.as_ref() };
+            // In the model, this setting stands in for an obstacle.
+            let is_stand_in =
+                setting.is_some_and(|it| it.starts_with("cluster-replica-no-failover"));
+            let mut failing = case.nodes.iter().filter(|node| is_stand_in && node.fails.first);
+            let obstacle = failing.find_map(|node| node.process.obstacle);
+            let setting = obstacle.map(Obstacle::keyword).or_else(|| setting.cloned());
             let setting = setting.map(|setting| format!(" ({setting})")).unwrap_or_default();
             self.clause(part, case) + &setting
         };
@@ -222,7 +228,7 @@ fn obstacles(case: &Case<'_>, probe: usize, told: &[&OutageReason]) -> Vec<Strin
     let master = &case.nodes[leader];
     let is_left = |node: &&Node<'_>| !node.process.is_down && !node.fails.first;
     let replicas = case.nodes.iter().filter(|node| node.master == Some(leader)).filter(is_left);
-    let replicas: Vec<_> = replicas.map(|node| node.process).collect();
+    let mut replicas: Vec<_> = replicas.map(|node| node.process).collect();
     if is_left(&master) {
         let needed = master.process.number("min-replicas-to-write").unwrap_or(0);
         let is_short = usize::try_from(needed).is_ok_and(|needed| replicas.len() < needed);
@@ -251,6 +257,9 @@ fn obstacles(case: &Case<'_>, probe: usize, told: &[&OutageReason]) -> Vec<Strin
         let is_barred =
             replicas.iter().all(|replica| replica.number("replica-priority") == Some(0));
         if is_barred && !replicas.is_empty() && !is_told("replica-priority") {
+            if replicas.iter().any(|replica| replica.has_own_obstacle) {
+                replicas.retain(|replica| replica.has_own_obstacle);
+            }
             let has_renamed = replicas.iter().any(|replica| replica.rejects_promotion);
             let setting = if has_renamed { "rename-command" } else { "replica-priority 0" };
             let obstacle = replicas.iter().find_map(|replica| replica.obstacle);

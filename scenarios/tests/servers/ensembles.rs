@@ -77,7 +77,7 @@ fn the_gateway_of_etcd_needs_a_certificate_that_is_valid_for_a_client() {
     let put = format!("etcdctl --endpoints https://{member} {tls} put x 1");
     wait_until("etcd takes writes", || lab.run(&put).status.success());
     let refusal = lab.refusal(&format!("etcd://{member} {tls}"));
-    assert!(refusal.contains("`clientAuth`"), "{refusal}");
+    assert!(refusal.contains("`clientAuth`") && refusal.contains("`trusted-ca-file`"), "{refusal}");
 }
 
 fn serves(host: &str, port: u16) -> bool {
@@ -130,6 +130,10 @@ fn zookeeper_survives_one_loss_and_not_a_second() {
     assert!(
         after.verdict().starts_with("✕ writes to ensemble stop") && after.stops_without(&second)
     );
+
+    let silent = std::net::TcpListener::bind(&third).unwrap();
+    assert!(lab.audit_as_is(&address).verdict().starts_with("? undecided"));
+    drop(silent);
 
     lab.kill(HOSTS[1]);
     wait_until("ZooKeeper stops", || !serves(HOSTS[0], port));

@@ -175,6 +175,10 @@ fn an_acl_user_reads_over_tls() {
     let misnamed = lab.refusal(&format!("{address} --cacert ca.crt {own} --sni other.test"));
     assert!(misnamed.contains("certificate of the server"), "{misnamed}");
     assert!(lab.refusal(&address).contains("add `--tls`"));
+    assert!(lab.refusal(&format!("{address} --cacert ca.crt")).contains("`--cert` and `--key`"));
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let refusal = lab.refusal(&format!("rediss://{}", silent.local_addr().unwrap()));
+    assert!(refusal.contains("`maxclients`"), "{refusal}");
 }
 
 #[test]
@@ -202,6 +206,9 @@ fn a_master_without_free_memory_has_stopped() {
     assert!(ask(&lab, HOSTS[0], port, &format!("-a {SECRET} SET x 1")).contains("OOM"));
     let audit = lab.audit_as_is(&format!("redis://{}:{port} -a {SECRET}", HOSTS[0]));
     assert!(audit.verdict().starts_with("✕ writes are already stopped"), "{}", audit.verdict());
+    ask(&lab, HOSTS[0], port, &format!("-a {SECRET} CONFIG SET maxmemory-policy volatile-lru"));
+    let volatile = lab.audit_as_is(&format!("redis://{}:{port} -a {SECRET}", HOSTS[0]));
+    assert_eq!(volatile.verdict(), audit.verdict());
     lab.refusal(&format!("redis:/:{SECRET}@{}:{port}", HOSTS[0]));
 }
 

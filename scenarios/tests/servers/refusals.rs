@@ -118,6 +118,48 @@ fn an_etcd_that_hides_its_status_shows_an_alarm_in_its_health() {
     assert!(audit.verdict().starts_with("✕ writes are already stopped"), "{}", audit.verdict());
 }
 
+/// A healthy etcd that lists the others from the id 9 on, and has a connection to the id 10.
+fn mock_leader(others: &[String]) -> String {
+    let mut members = vec![json!({"ID": "1", "peerURLs": ["http://127.0.0.1:2380"]})];
+    for (address, id) in others.iter().zip(9_u8..) {
+        members.push(json!({
+            "ID": id.to_string(), "peerURLs": [format!("http://127.0.0.{id}:2380")],
+            "clientURLs": [format!("http://{address}")],
+        }));
+    }
+    let all = json!({
+        "etcdserver": "3.5.30", "header": {"member_id": "1"}, "leader": "1", "members": members,
+    });
+    mock(move |request| {
+        let metric = r#"etcd_network_active_peers{Local="1",Remote="a"} 1"#;
+        let body = if request.contains("/metrics") { metric.to_owned() } else { all.to_string() };
+        format!("HTTP/1.0 200 OK\r\n\r\n{body}")
+    })
+}
+
+#[test]
+fn an_etcd_that_only_its_peers_reach_is_disputed() {
+    let lab = Lab::new("active-peer");
+    let leader = mock_leader(&[mock_etcd("403 {}"), format!("127.0.0.1:{}", free_port())]);
+    lab.audit_as_is(&format!("etcd://{leader} --save saved.json"));
+    assert!(lab.read("saved.json").contains("\"disputed\""));
+}
+
+#[test]
+fn a_learner_that_serves_no_login_does_not_end_the_audit() {
+    let learner = mock(|request| {
+        let (status, message) = if request.contains("/authenticate") {
+            (503, "etcdserver: rpc not supported for learner")
+        } else {
+            (400, "etcdserver: user name is empty")
+        };
+        let body = json!({"etcdserver": "3.5.30", "message": message});
+        format!("HTTP/1.0 {status} Status\r\n\r\n{body}")
+    });
+    let address = format!("etcd://root:{SECRET}@{}", mock_leader(&[learner]));
+    assert_eq!(Lab::new("learner").audit_as_is(&address).processes().len(), 2);
+}
+
 #[test]
 fn a_mistyped_address_is_not_repeated() {
     let lab = Lab::new("mistyped");
@@ -126,6 +168,8 @@ fn a_mistyped_address_is_not_repeated() {
         format!("db:6379,password={SECRET}"),
         format!("{SECRET}@db/0"),
         format!("redis://db?password=a@{SECRET}"),
+        format!("redis://db:6379;password=a@{SECRET}"),
+        format!("redis://db/?auth=a@{SECRET}"),
     ] {
         assert!(lab.refusal(&address).contains("`redis://HOST:PORT`"), "{address}");
     }

@@ -73,6 +73,8 @@ fn a_guessed_timeout_matters_only_for_a_limit() {
     check(&lab, &etcd(3), "--max-loss 0", PASSED);
     check(&lab, &etcd(3), "--max-outage 5s --junit audit.xml", "? undecided");
     assert!(lab.read("audit.xml").contains("<error"));
+    let line = "partitura audit saved.json --max-outage 5s --seeds 1 --no-files --lang zh";
+    assert!(lab.text(line).contains("? 未判定："));
     let real = "--set election-timeout=10000 --set heartbeat-interval=1000";
     check(&lab, &etcd(3), &format!("--max-outage 5s {real}"), "✕ the outage");
     check(&lab, &etcd(2), "--max-outage 5s", "✕ writes to m stop");
@@ -120,9 +122,23 @@ fn a_full_replica_stops_writes_unless_another_one_is_preferred() {
     let lab = Lab::new("full-replica");
     let mut file = redis(3, 3);
     members(&mut file)[1]["obstacle"] = json!("memory");
-    check(&lab, &file, "", "✕ writes to m stop");
+    let results = check(&lab, &file, "", "✕ writes to m stop").0["results"].to_string();
+    assert!(results.contains("\"db2:6379 cannot be promoted (maxmemory)"), "{results}");
     members(&mut file)[2]["settings"] = json!({"replica-priority": "1"});
     check(&lab, &file, "", PASSED);
+}
+
+#[test]
+fn the_reason_in_a_cluster_names_the_memory_of_a_full_replica() {
+    let replica = json!({"replica": {"master": "db1:6379", "has_link": true}});
+    let mut nodes = vec![member("db4:6379", &replica)];
+    nodes[0]["obstacle"] = json!("memory");
+    for (host, slots) in [(1, [0, 99]), (2, [100, 199]), (3, [200, 16_383])] {
+        nodes.push(member(&format!("db{host}:6379"), &json!({"master": {"slots": [slots]}})));
+    }
+    let audit = check(&Lab::new("full-node"), &file("cluster", "Redis", &nodes), "", "✕");
+    let results = audit.0["results"].to_string();
+    assert!(results.contains("(maxmemory)") && !results.contains("no-failover"), "{results}");
 }
 
 #[test]
@@ -133,6 +149,7 @@ fn a_working_link_outlasts_a_wrong_masterauth() {
     }
     let audit = check(&Lab::new("masterauth"), &file, "", PASSED);
     assert!(audit.0["warnings"].to_string().contains("does not match `requirepass`"));
+    assert!(audit.0["warnings"].to_string().contains("Make `masterauth` on db2:6379"));
 }
 
 #[test]

@@ -64,8 +64,12 @@ impl Mishap {
     pub(super) fn problem(&self, target: &Target) -> Problem {
         let product = target.scheme.product();
         let seconds = target.timeout.as_secs();
-        let kind =
-            "check the port and the kind of server; if it uses TLS, add `--tls` or `--cacert`";
+        // With TLS 1.3, a server rejects the certificate of a client after the handshake.
+        let kind = if target.tls.is_some() {
+            "check the port and the kind of server, and whether it needs `--cert` and `--key`"
+        } else {
+            "check the port and the kind of server; if it uses TLS, add `--tls` or `--cacert`"
+        };
         let login = match target.scheme {
             Scheme::Etcd => {
                 "give `--user NAME` and `--password`, or set ETCDCTL_USER=NAME:PASSWORD"
@@ -90,6 +94,11 @@ impl Mishap {
             ),
             Self::Foreign => (format!("the server does not reply as {product} does"), kind),
             Self::TooLong => (format!("a reply has more than {REPLY_BYTES_MAX} bytes"), kind),
+            Self::Handshake if target.scheme == Scheme::Redis => (
+                "the handshake of TLS fails".to_owned(),
+                "check that the port uses TLS, whether it needs `--cert` and `--key`, \
+                 and whether the server has reached `maxclients`",
+            ),
             Self::Handshake => (
                 "the handshake of TLS fails".to_owned(),
                 "check that the port uses TLS, and whether it needs `--cert` and `--key`",

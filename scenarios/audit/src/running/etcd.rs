@@ -29,7 +29,8 @@ const COMMON_NAME: Mishap = Mishap::Refuses(
 const GATEWAY_REJECTED: Mishap = Mishap::Refuses(
     "the gateway of etcd cannot connect to its own member, for which the certificate of the \
      server must be valid for a client",
-    "add the usage `clientAuth` to that certificate, or audit the output of `etcdctl member list`",
+    "that certificate needs the usage `clientAuth` and an authority in `trusted-ca-file`; \
+     or audit the output of `etcdctl member list`",
 );
 
 /// What a member tells about itself.
@@ -80,10 +81,28 @@ pub(super) fn read(target: &Target) -> Result<Snapshot, Problem> {
     for (member, reading) in listed.iter().zip(&readings) {
         target.check_answer(&member.address, reading)?;
     }
-    Ok(Snapshot::new(vec![group(&listed, &readings)], target.is_in_pod))
+    let peers = if readings.iter().all(Result::is_ok) {
+        Vec::new()
+    } else {
+        active_peers(target, &given).unwrap_or_default()
+    };
+    Ok(Snapshot::new(vec![group(&listed, &readings, &peers)], target.is_in_pod))
 }
 
-fn group(listed: &[Listed], readings: &[Result<Reading, Mishap>]) -> Group {
+/// The ids of the members to which this one has a working connection.
+fn active_peers(target: &Target, address: &Address) -> Result<Vec<String>, Mishap> {
+    let request = format!("GET /metrics HTTP/1.0\r\nHost: {address}\r\n\r\n");
+    let reply = Connection::open(target, address)?.exchange(request.as_bytes())?;
+    let id = |line: &str| -> Option<String> {
+        let labels = line.strip_prefix("etcd_network_active_peers{")?.strip_suffix("\"} 1")?;
+        let (_, remote) = labels.split_once("Remote=\"")?;
+        Some(u64::from_str_radix(remote, 16).ok()?.to_string())
+    };
+    let text = String::from_utf8_lossy(&reply);
+    Ok(text.lines().filter_map(id).collect())
+}
+
+fn group(listed: &[Listed], readings: &[Result<Reading, Mishap>], peers: &[String]) -> Group {
     let read = || readings.iter().flatten();
     let has_leader = read().any(|reading| !reading.lacks_leader());
     let voters = listed.iter().zip(readings).filter(|(member, _)| !member.is_learner);
@@ -104,8 +123,9 @@ fn group(listed: &[Listed], readings: &[Result<Reading, Mishap>]) -> Group {
             }
             // It runs, but does not count for a quorum.
             Err(mishap) if *mishap == NO_QUORUM => {
-                member.set_unread(&Mishap::Timeout, are_some_hidden)
+                member.set_unread(&Mishap::Timeout, are_some_hidden);
             }
+            Err(mishap) if peers.contains(&entry.id) => member.set_unread(mishap, true),
             Err(mishap) => member.set_unread(mishap, are_some_hidden && entry.endpoint.is_some()),
         }
         members.push(member);
@@ -234,6 +254,10 @@ impl Client<'_> {
         let login = self.target.login.as_ref().ok_or(Mishap::NoPassword)?;
         let body = json!({ "name": login.user, "password": login.password }).to_string();
         let reply = self.post("/v3/auth/authenticate", &body)?.body;
+        // A learner serves no login, even with the right password.
+        if reply["message"].as_str().is_some_and(|text| text.contains("for learner")) {
+            return Ok(response);
+        }
         let token = reply["token"].as_str().ok_or(Mishap::WrongPassword)?;
         self.token = Some(token.chars().filter(char::is_ascii_graphic).collect());
         self.post(path, "{}")

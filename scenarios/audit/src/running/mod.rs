@@ -124,7 +124,12 @@ fn reported_address(reporter: &Address, host: &str, port: &str) -> Option<Addres
     let port = port.parse().ok().filter(|port| *port != 0)?;
     let host = if host.is_empty() { reporter.host.clone() } else { crate::read::valid_host(host)? };
     let is_wildcard = host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified());
-    let is_own = is_wildcard || (crate::read::is_loopback(&host) && !reporter.is_loopback());
+    // Members on the host of the audit can have the addresses 127.0.0.2 and up, and names for them.
+    let is_neighbor = host.starts_with("127.0.0.")
+        && host != "127.0.0.1"
+        && connection::ips_of(&reporter.host).iter().any(IpAddr::is_loopback);
+    let is_remote = !reporter.is_loopback() && !is_neighbor;
+    let is_own = is_wildcard || (crate::read::is_loopback(&host) && is_remote);
     Some(Address { host: if is_own { reporter.host.clone() } else { host }, port })
 }
 
@@ -153,6 +158,11 @@ mod tests {
         assert_eq!(reported("192.0.2.1", "127.0.0.1"), Some(at("192.0.2.1")));
         assert_eq!(reported("192.0.2.1", "0.0.0.0"), Some(at("192.0.2.1")));
         assert_eq!(reported("127.0.0.1", "127.0.0.2"), Some(at("127.0.0.2")));
+        assert_eq!(reported("192.0.2.1", "127.0.0.2"), Some(at("192.0.2.1")));
+        if cfg!(target_os = "linux") {
+            // Only the resolver reads this number as 127.0.0.1.
+            assert_eq!(reported("2130706433", "127.0.0.2"), Some(at("127.0.0.2")));
+        }
         assert_eq!(reported("192.0.2.1", "a b"), None);
         assert_eq!(reported_address(&at("a"), "b", "0"), None);
     }

@@ -66,6 +66,7 @@ pub(super) fn mark(system: &mut System, members: &[Member]) -> Vec<String> {
         // A failover does not see the obstacle, so only a replica that it prefers is a way out.
         let is_first_choice = system.replicas_of(&master).filter_map(priority).min() == Some(own);
         system.processes[position].obstacle = Some(obstacle);
+        system.processes[position].has_own_obstacle = true;
         for process in &mut system.processes {
             if is_first_choice && (process.address == master || process.master() == Some(&master)) {
                 process.obstacle.get_or_insert(obstacle);

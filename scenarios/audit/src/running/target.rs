@@ -129,7 +129,9 @@ impl Target {
         let (userinfo, hosts) = rest.rsplit_once('@').unwrap_or(("", rest));
         // In `HOST,password=a@b`, the end of the password would be shown as a host.
         let lowercase = userinfo.to_ascii_lowercase();
-        if [",password=", "?password=", "&password="].iter().any(|key| lowercase.contains(*key)) {
+        let parts = lowercase.split([',', ';', '?', '&', ' ']).skip(1);
+        let mut options = parts.filter_map(|part| part.split_once('='));
+        if options.any(|(key, _)| key.contains("pass") || key.contains("auth")) {
             return Err(malformed());
         }
         // The number of a database, or a root of ZooKeeper, does not matter.

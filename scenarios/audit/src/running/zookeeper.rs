@@ -1,6 +1,7 @@
 //! Reads the members of ZooKeeper: with its four-letter words, and from the node that lists them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io::ErrorKind;
 
 use partitura::Problem;
 
@@ -156,7 +157,9 @@ fn group(listed: &[Listed], addresses: &[Address], readings: &Readings) -> Group
             }
             Ok(_) => member.unread = Some(Cause::ConfRefused),
             Err(mishap) => {
-                member.set_unread(mishap, are_some_hidden);
+                // No member reports on the others, and silence can be that of a firewall.
+                let is_closed = *mishap == Mishap::Unreachable(ErrorKind::ConnectionRefused);
+                member.set_unread(mishap, are_some_hidden || !is_closed);
                 if *mishap == NOT_SERVING {
                     member.state = State::Down;
                 }

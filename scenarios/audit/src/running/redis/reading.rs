@@ -199,9 +199,13 @@ impl Reading {
     pub(super) fn write_obstacle(&self) -> Option<Obstacle> {
         let bytes = |name: &str| self.field(name).parse::<u64>().unwrap_or(0);
         let counted = bytes("used_memory").saturating_sub(bytes("mem_not_counted_for_evict"));
-        let is_full = bytes("maxmemory") > 0
-            && counted > bytes("maxmemory")
-            && self.field("maxmemory_policy") == "noeviction";
+        // The policies `volatile-…` evict only keys with an expiry.
+        let policy = self.field("maxmemory_policy");
+        let mut databases = self.info.values().filter(|value| value.starts_with("keys="));
+        let has_expiry = databases.any(|counts| !counts.contains(",expires=0,"));
+        let cannot_evict =
+            policy == "noeviction" || (policy.starts_with("volatile-") && !has_expiry);
+        let is_full = bytes("maxmemory") > 0 && counted > bytes("maxmemory") && cannot_evict;
 
         // If `CONFIG` is refused, the defaults count.
         let is_set_to = |name: &str, value: &str| {
