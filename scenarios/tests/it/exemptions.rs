@@ -14,7 +14,8 @@ fn read(path: &str) -> Value {
 }
 
 fn finding(name: &str) -> Value {
-    read(&format!("../docs/findings/{name}.json"))["run"].take()
+    let text = read(&format!("../docs/findings/{name}.json")).to_string();
+    partitura::failure::Failure::parse(scenarios::registry::shipped(), name, &text).unwrap().run
 }
 
 #[test]

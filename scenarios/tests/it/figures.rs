@@ -186,7 +186,7 @@ fn a_long_run_has_a_lens_waits_and_streams() {
     let svg = render(&report, &Options::default()).svg;
     let full = render(&Report { detail: Detail::Full, ..report }, &Options::default()).svg;
     assert!(full.contains(", enlarged ") && !svg.contains(", enlarged "));
-    assert!(svg_of("zab-chaos", Detail::Lesson).contains(", enlarged "));
+    assert!(svg_of("raft-chaos", Detail::Lesson).contains(", enlarged "));
     for words in [" s with two masters", "acknowledged by redis1, and lost"] {
         assert!(svg.contains(words), "{words}");
     }

@@ -5,8 +5,10 @@ use std::sync::Arc;
 use sim_engine::{Duration, Instant, Key, LinkId};
 
 use super::Server;
+use super::administration::report;
 use super::admission::Access;
 use super::failover::FAILING_OVER;
+use crate::redis::admin::Admin;
 use crate::redis::facts::Fact;
 use crate::redis::mutants::{IGNORE_NX, WAIT_FOR_EARLIER_OFFSET};
 use crate::redis::obstacles::Obstacle;
@@ -16,6 +18,11 @@ use crate::redis::{Cx, Out};
 
 pub(super) const NO_CLUSTER: Refusal =
     Refusal::Invalid("ERR This instance has cluster support disabled");
+/// The hash is that of `while true do end`.
+const KILLED: Refusal = Refusal::Invalid(
+    "ERR Script killed by user with SCRIPT KILL... script: \
+     694a5fe1ddb97a4c6a1bf299d9537c7d3d0f84e7, on @user_script:1.",
+);
 const NO_LIFETIME: Refusal = Refusal::Invalid("ERR invalid expire time in 'set' command");
 
 /// The connection that sent a command, and the number of the command on it.
@@ -183,6 +190,7 @@ impl Server {
             return Reply::Error(Refusal::Invalid("NOTBUSY No scripts in execution right now."));
         }
         out.emit(Fact::ScriptKilled { by: caller.peer });
+        report(&Admin::EndlessScript {}, &Reply::Error(KILLED), out);
         self.read_stream(cx, out);
         Reply::Ok
     }

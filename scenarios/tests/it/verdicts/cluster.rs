@@ -70,7 +70,7 @@ fn a_slot_that_a_failover_takes_back_does_not_excuse_keys_that_were_left_behind(
 
 #[test]
 fn a_successor_may_delete_the_keys_that_its_former_master_has_moved() {
-    let words = format!("s.json {TWO_KEYS} --seed 647 --detail full");
+    let words = format!("s.json {TWO_KEYS} --seed 647");
     assert_result(&with_case("failover-undoes-migration"), &words, 0, "held resharding-keeps-keys");
 }
 

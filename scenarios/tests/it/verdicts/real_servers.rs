@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
+use partitura::failure::Failure;
 use serde_json::{Value, json};
 
 use crate::folder::{Folder, assert_result};
@@ -34,15 +35,10 @@ fn a_proxy_spares_the_other_direction() {
 
 #[test]
 fn only_the_failure_file_of_an_earlier_release_gets_a_proxy() {
-    let folder = Folder::new("real-servers-failure");
-    folder.file("s.json", &one_way_cut().to_string());
-    folder.texts("shrink s.json --seed 42 --out new.json");
-    let text = std::fs::read_to_string(folder.0.join("new.json")).unwrap();
-    let mut failure: Value = text.parse().unwrap();
-    assert_eq!(failure["run"]["network"]["proxied"], false);
-
-    failure["run"]["network"].as_object_mut().unwrap().remove("proxied");
-    let registry = scenarios::registry::shipped();
-    let old = partitura::failure::Failure::parse(registry, "old.json", &failure.to_string());
-    assert_eq!(old.unwrap().run["network"]["proxied"], true);
+    let parse = |text: &str| Failure::parse(scenarios::registry::shipped(), "file", text).unwrap();
+    let mut failure =
+        parse(include_str!("../../../../docs/findings/zookeeper-dirty-snapshot.json"));
+    assert_eq!(parse(&failure.text()).run["network"]["proxied"], true);
+    failure.run = one_way_cut();
+    assert_eq!(parse(&failure.text()).run["network"]["proxied"], false);
 }

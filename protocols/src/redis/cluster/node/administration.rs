@@ -15,10 +15,10 @@ use crate::redis::{Cx, Out};
 
 /// Returns the server with this name.
 fn address(cx: &Cx<'_>, name: &str) -> Result<NodeId, String> {
-    let is_other = |node: &NodeId| *node != cx.id() && settings(cx.node_list(), *node).is_some();
+    let is_server = |node: &NodeId| settings(cx.node_list(), *node).is_some();
     cx.node_list()
         .find(name)
-        .filter(is_other)
+        .filter(is_server)
         .ok_or_else(|| format!("Invalid node address specified: {name}"))
 }
 

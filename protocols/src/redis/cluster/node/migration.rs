@@ -135,7 +135,12 @@ impl Member {
             self.server.delete_expired(cx, out);
             return Some(Reply::Text("NOKEY".to_owned()));
         }
-        let link = out.dial(to, Port::Migration);
+        // A node that is its own target is blocked, and cannot reply.
+        let link = if to == self.id {
+            LinkId::dialed(to, Port::Migration)
+        } else {
+            out.dial(to, Port::Migration)
+        };
         out.set_timer(Timer::GiveUp, options.timeout);
         let began_at = cx.monotonic();
         self.transfer = Some(Transfer { request: request.clone(), link, items, options, began_at });

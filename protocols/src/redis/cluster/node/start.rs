@@ -20,6 +20,14 @@ use crate::redis::{Cx, Out};
 /// The time for which a master refuses commands after its start.
 pub(super) const WRITABLE_DELAY: Duration = Duration::secs(2);
 
+/// The line of a replica has the epoch of its master, so `clusterLoadConfig` does not read it.
+fn forget_epochs_of_replicas(conf: &mut NodesConf) {
+    let replicas: Vec<_> = conf.nodes().filter(|node| conf.master(*node).is_some()).collect();
+    for replica in replicas {
+        conf.apply(&Edit::ConfigEpoch(replica, 0));
+    }
+}
+
 impl Member {
     /// Creates a node from its disk. At the first start it is part of a running cluster, unless it
     /// joins later. After the loss of its disk it is a new node.
@@ -33,6 +41,9 @@ impl Member {
         if !is_member {
             conf = NodesConf::new(cx.node_list().len());
             conf.apply(&Edit::Role(id, None));
+        }
+        if !is_first {
+            forget_epochs_of_replicas(&mut conf);
         }
         if cx.mutant(FORGET_VOTE) {
             conf.last_vote_epoch = 0;
