@@ -40,6 +40,14 @@ from_pypi() {
     "$tools/venv/bin/pip" install --quiet --disable-pip-version-check "$@"
 }
 
+# The languages of `--clock virtual`. With the variable, their tests fail if one is missing.
+node_languages() {
+    programs python3
+    command -v go > /dev/null || from_debian golang-go
+    command -v node > /dev/null || from_debian nodejs
+    export PARTITURA_ALL_LANGUAGES=1
+}
+
 # What the feature `tls` needs, and the servers that its tests audit.
 audited_servers() {
     from_debian libssl-dev pkg-config openssl redis-server etcd-server etcd-client libzookeeper-java default-jre-headless

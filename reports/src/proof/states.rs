@@ -94,7 +94,7 @@ impl States {
         }
         let differs = values.iter().any(|value| *value != values[0]);
         let room = WIDTH / values.len();
-        let whole: Vec<String> = values.iter().map(|value| one_line(value).to_string()).collect();
+        let whole: Vec<String> = values.into_iter().map(|value| one_line(&value)).collect();
         let mut values: Vec<String> = whole.iter().map(|value| shortened(value, room)).collect();
         if differs && values.iter().all(|value| *value == values[0]) {
             values = from_difference(&whole, room);

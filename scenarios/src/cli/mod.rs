@@ -39,6 +39,7 @@ mod ranges;
 mod ranking;
 mod records;
 mod reference;
+mod repetition;
 mod search;
 mod site;
 mod steps;

@@ -19,6 +19,7 @@ use super::topology::Topology;
 #[schemars(rename = "ExternalConfig")]
 pub(crate) struct Config {
     /// The program that each server executes: a path from the working directory, or a command.
+    /// With the clock `virtual`, it can be the source folder of a program in Go.
     pub(super) bin: String,
     /// The arguments of the program.
     #[serde(default)]
@@ -171,6 +172,8 @@ pub(crate) enum Clock {
     Wall,
     /// Never: the program has no timers, or uses `sim-clock`.
     Simulated,
+    /// Never: a program in Go, Python or Node.js gets simulated timers and seeded random numbers.
+    Virtual,
 }
 
 /// The role of a node.

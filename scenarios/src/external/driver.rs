@@ -51,6 +51,7 @@ pub(crate) fn drive(
         let wall = time::Instant::now();
         let lag = due.elapsed();
         if is_paced {
+            session.tally.paced_ms += SLICE.as_millis();
             due += WALL_SLICE + lag.saturating_sub(LAG_MAX);
             std::thread::sleep(due.saturating_duration_since(wall));
         } else if lag >= WALL_SLICE {
@@ -82,7 +83,7 @@ pub(crate) fn drive(
     let (mut outcome, mut trace) = simulation.finish();
     outcome.invariants.retain(|result| unused.iter().all(|info| info.name != result.name));
     let mut session = shared.lock();
-    let results = results::text(&session, &outcome.history);
+    let results = results::text(&session, &outcome.history, clock);
     record::correct(&session, &mut outcome, &mut trace);
     if session.tally.unserved_checks > 0 {
         outcome.measurements.counts.insert(UNSERVED_CHECKS, session.tally.unserved_checks);

@@ -73,7 +73,7 @@ impl Protocol for External {
 
     fn check(config: &Config) -> Result<(), String> {
         config.check()?;
-        process::check_program(&config.bin)
+        process::check_program(config)
     }
 
     fn check_nodes(nodes: &NodeList<Role>, _: &[()]) -> Result<(), SetupError> {

@@ -7,6 +7,7 @@ use partitura::run::Prepared;
 use sim_engine::{Duration, Ending, History, Instant, OperationRecord, Reply};
 
 use super::call::Call;
+use super::config::Clock;
 use super::node::Session;
 use super::storm::Cascades;
 
@@ -15,6 +16,8 @@ pub(super) const LOG: &str = "results";
 /// The quantiles of stable latencies, in percent.
 const QUANTILES: [(&str, usize); 5] =
     [("min", 0), ("median", 50), ("p95", 95), ("p99", 99), ("max", 100)];
+/// A run that waits this long for the wall clock suggests the virtual one.
+const NOTICEABLE_WAIT_MS: u64 = 2_000;
 
 /// What the nodes of a run have counted and noticed.
 #[derive(Debug, Default)]
@@ -29,6 +32,8 @@ pub(super) struct Tally {
     pub(super) dropped: u64,
     /// The checks that are undecided because the requests that they need did not succeed.
     pub(super) unserved_checks: u64,
+    /// The simulated time that has waited for the wall clock.
+    pub(super) paced_ms: u64,
     pub(super) cascades: Cascades,
     pub(super) warnings: BTreeSet<String>,
     /// The failures that the lag of the simulator may have caused.
@@ -42,7 +47,7 @@ pub(crate) fn results(prepared: &Prepared) -> String {
 }
 
 /// Returns the results of a run as text.
-pub(super) fn text(session: &Session, history: &History) -> String {
+pub(super) fn text(session: &Session, history: &History, clock: Clock) -> String {
     let Tally { operations, client_messages, server_messages, dropped, .. } = session.tally;
     let mut text = String::new();
     if operations > 0 {
@@ -78,6 +83,11 @@ pub(super) fn text(session: &Session, history: &History) -> String {
     }
     if !session.tally.doubts.is_empty() {
         text += "hint: repeat the run when the machine is less busy, or with a lower rate\n";
+    }
+    let is_on_real_time = session.has_own_timer || session.tally.paced_ms >= NOTICEABLE_WAIT_MS;
+    if is_on_real_time && clock != Clock::Virtual {
+        text += "hint: this run used real time; with `node --clock virtual`, programs in Go, \
+                 Python and Node.js run faster and repeat\n";
     }
     text
 }

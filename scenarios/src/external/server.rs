@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use serde_json::json;
-use sim_engine::{Duration, Event};
+use sim_engine::{Duration, Event, Instant};
 
 use super::config::{Clock, Workload, servers};
 use super::facts::Fact;
@@ -38,6 +38,8 @@ pub(super) struct Server {
     due: BTreeMap<Timer, Vec<Message>>,
     transit: Transit,
     delivered: u64,
+    /// With the virtual clock, the time that each input tells the prelude.
+    now: Option<Instant>,
     /// The sender of the message that the program is answering, if that is an error.
     complainant: Option<String>,
     /// The lineage of the message that the program is answering.
@@ -59,7 +61,7 @@ impl Server {
         let config = step.cx.config();
         let nodes = step.cx.node_list();
         let name = step.name();
-        let process = launcher.start(&config.bin, &config.args, name, step.cx.choose(1 << 31));
+        let process = launcher.start(config, name, step.cx.choose(1 << 31));
         let names: Vec<&str> = servers(nodes).into_iter().map(|id| nodes.name(id)).collect();
         let init = json!({ "type": "init", "msg_id": 1, "node_id": name, "node_ids": names });
         let topology = (config.workload == Workload::Broadcast).then(|| {
@@ -80,6 +82,7 @@ impl Server {
             due: BTreeMap::new(),
             transit: Transit::default(),
             delivered: 0,
+            now: virtual_time(step),
             complainant: None,
             cause: None,
             returned_errors: 0,
@@ -109,7 +112,7 @@ impl Server {
 
     /// Returns `true` if a timeout of the program may be running on the wall clock.
     pub(super) fn may_have_timer(&self, clock: Clock) -> bool {
-        let may_have = clock != Clock::Simulated && !self.uses_sim_clock;
+        let may_have = matches!(clock, Clock::Auto | Clock::Wall) && !self.uses_sim_clock;
         self.has_own_timer || may_have && self.process.is_asleep()
     }
 
@@ -119,7 +122,7 @@ impl Server {
             _ if self.process.is_busy() => true,
             Clock::Auto => self.has_own_timer || !self.uses_sim_clock && self.process.may_wake(),
             Clock::Wall => true,
-            Clock::Simulated => false,
+            Clock::Simulated | Clock::Virtual => false,
         }
     }
 
@@ -130,6 +133,7 @@ impl Server {
         services: &mut Services,
         event: Event<Proxy>,
     ) -> Result<(), String> {
+        self.now = virtual_time(step);
         let mut inputs = VecDeque::new();
         match event {
             Event::Timer(Timer::Init) => {
@@ -184,7 +188,11 @@ impl Server {
     fn write(&mut self, message: &Message) {
         self.delivered += 1;
         self.cause = message.lineage;
-        self.process.write(&message.line(self.delivered));
+        let mut line = message.line(self.delivered);
+        if let Some(now) = self.now {
+            line = line.replacen('{', &format!("{{\"now\":{},", now.nanos()), 1);
+        }
+        self.process.write(&line);
     }
 
     fn silence(&self, step: &Step<'_, '_>) -> String {
@@ -312,6 +320,10 @@ impl Server {
         self.due.entry(timer).or_default().push(request.reply(body));
         step.out.set_timer(timer, length);
     }
+}
+
+fn virtual_time(step: &Step<'_, '_>) -> Option<Instant> {
+    (step.cx.config().clock == Clock::Virtual).then(|| step.cx.monotonic())
 }
 
 /// Returns `true` if a message goes to a server or a service, and is not that of a client.

@@ -99,6 +99,7 @@ mod unwritable;
 mod vary;
 mod verdicts;
 mod verify;
+mod virtual_clock;
 mod what_if;
 mod whole_incidents;
 mod workflow;

@@ -262,6 +262,15 @@ fn run_with_real_timer_may_not_repeat() {
     let script = format!("while sleep 0.2; do {tick}; done &\n{serve}");
     let words = format!("{SHORT} -w echo --nodes 1 --no-files --bin sh -- script");
     expect(folder().file("script", &script), &words, 0, "the run may not repeat");
+    expect(folder().file("script", &script), &words, 0, "--clock virtual");
+}
+
+#[test]
+fn shrink_calls_an_undecided_seed_undecided() {
+    let folder = folder();
+    let options = "--nodes 1 --no-files --save a.json --rate 0 --seed 1";
+    expect(&folder, &format!("{SHORT} {options} -w g-set --bin nodes/gossip.py"), 3, "undecided");
+    expect(&folder, "shrink a.json --seed 1", 3, "seed 1 is undecided");
 }
 
 #[test]

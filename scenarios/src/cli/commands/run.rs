@@ -21,7 +21,7 @@ use crate::cli::exports::{Kind, draft_exports, exports};
 use crate::cli::guesses::{self, Wanted};
 use crate::cli::{
     captions, command, comparison, engine, folder, input, limit, output, panic, premise, progress,
-    proved_waits, unjudged,
+    proved_waits, repetition, unjudged,
 };
 #[cfg(unix)]
 use crate::external::results as program_results;
@@ -86,7 +86,11 @@ pub(super) fn answer_for(
         }
     }
     let verdict = if is_in_words(arguments) { verdict_of(code, "") } else { String::new() };
-    Ok(with_results(Answer { out, notes, verdict, code }, &runs.systems, arguments))
+    let mut answer = with_results(Answer { out, notes, verdict, code }, &runs.systems, arguments);
+    for (system, report) in runs.systems.iter().zip(&runs.reports) {
+        answer.notes += &repetition::check(system, &report.outcome);
+    }
+    Ok(answer)
 }
 
 /// Checks that the exports fit the systems. Returns true if one of them is a picture.

@@ -8,7 +8,7 @@ use partitura::document::{Problem, suggest};
 use partitura::failure::{Failure, Shrunk, Small, shrink};
 use partitura::file::words::{action, when};
 use partitura::file::{Named, current_name, is_failure_file};
-use partitura::run::{Prepared, prepare, run};
+use partitura::run::{Prepared, Run, prepare, run};
 use partitura::sweep::{Clock, Workers, guarded};
 use reports::program::{PROGRAM, as_called};
 use serde::Serialize;
@@ -128,6 +128,7 @@ fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, Answer>, 
     };
     let mutant = arguments.mutant.as_deref();
     let mut is_limited = false;
+    let mut doubts = Vec::new();
     for system in systems {
         let (scenario, prepared) = if arguments.randomize {
             let drawn = randomized(&scenario, system, mutant, seed)?;
@@ -140,7 +141,8 @@ fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, Answer>, 
             }
         };
         let wanted = arguments.invariant.as_deref();
-        let outcome = run(&prepared, seed, Recording::Nothing).outcome;
+        let Run { outcome, unmet, .. } = run(&prepared, seed, Recording::Nothing);
+        doubts.extend(unmet.into_iter().filter(|sentence| is_doubt(sentence, &outcome, wanted)));
         is_limited |= matches!(outcome.stopped, Stopped::EventLimit | Stopped::MailLimit);
         if let Some((invariant, _)) = first_violation(&prepared, outcome, wanted)? {
             let mut changes = command::changes(Some(system), &sets, mutant);
@@ -149,6 +151,11 @@ fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, Answer>, 
             let command = command::command(&scenario, &changes);
             return Failure::of(&scenario, &prepared, seed, invariant, command).map(Ok);
         }
+    }
+    if !is_limited && !doubts.is_empty() {
+        let out = format!("seed {seed} is undecided, and cannot be minimized:\n");
+        let out = format!("{out}  {}\n", doubts.join("\n  "));
+        return Ok(Err(Answer { out, code: UNDECIDED, ..Answer::default() }));
     }
     let what = arguments.invariant.as_ref();
     let what = what.map_or("any invariant".to_owned(), |name| format!("`{name}`"));
@@ -159,6 +166,13 @@ fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, Answer>, 
     };
     let out = format!("seed {seed} does not violate {what}{result}\n");
     Ok(Err(Answer { out, code, ..Answer::default() }))
+}
+
+/// Returns `true` if an unmet expectation names an undecided invariant: `wanted`, or else any.
+fn is_doubt(sentence: &str, outcome: &Outcome, wanted: Option<&str>) -> bool {
+    let undecided = outcome.invariants.iter().filter(|result| result.is_undecided);
+    let mut relevant = undecided.filter(|result| wanted.is_none_or(|name| name == result.name));
+    relevant.any(|result| sentence.contains(&format!("`{}`", result.name)))
 }
 
 /// The first violation of the run, or that of the invariant `wanted`.

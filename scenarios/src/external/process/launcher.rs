@@ -9,11 +9,14 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use rustix::fs::{Access, access};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use super::Process;
+use super::prelude::{self, Language};
+use crate::external::config::{Clock, Config};
 
 /// Reads lists of process groups until its input ends, which it also does if Partitura is killed.
 /// It then kills the last list and all processes with the environment of the run, such as daemons.
@@ -94,26 +97,34 @@ pub(crate) fn take_start_failure() -> Option<String> {
 }
 
 /// Checks that a program can be started.
-pub(crate) fn check_program(bin: &str) -> Result<(), String> {
+pub(crate) fn check_program(config: &Config) -> Result<(), String> {
     if let Permission::Refused(reason) = *permission() {
         return Err(reason.to_owned());
     }
+    if config.clock == Clock::Virtual {
+        return Language::of(&config.bin, &config.args).map(drop);
+    }
+    check_executable(&config.bin)
+}
+
+pub(super) fn check_executable(bin: &str) -> Result<(), String> {
     let path = locate(bin).ok_or_else(|| format!("`bin` must name a file; found `{bin}`"))?;
     access(&path, Access::EXEC_OK)
         .map_err(|_| format!("`{bin}` is not executable; try `chmod +x`"))?;
     check_interpreter(&path).map_err(|why| format!("`{bin}` cannot be started: {why}"))
 }
 
+/// Returns the part of a program that can name an interpreter.
+pub(super) fn first_bytes(program: &Path) -> Option<Vec<u8>> {
+    let mut start = Vec::new();
+    File::open(program).ok()?.take(FIRST_LINE_MAX).read_to_end(&mut start).ok()?;
+    Some(start)
+}
+
 /// Checks the first line of a script. The system reports a missing interpreter as a missing script.
 fn check_interpreter(program: &Path) -> Result<(), String> {
-    let mut start = Vec::new();
     // A program can be executable without being readable.
-    if File::open(program)
-        .and_then(|file| file.take(FIRST_LINE_MAX).read_to_end(&mut start))
-        .is_err()
-    {
-        return Ok(());
-    }
+    let Some(start) = first_bytes(program) else { return Ok(()) };
     let Some(rest) = start.strip_prefix(b"#!") else {
         let why = "it is text, and does not begin with an interpreter such as `#!/bin/sh`";
         return if start.contains(&0) { Ok(()) } else { Err(why.to_owned()) };
@@ -137,7 +148,7 @@ fn check_interpreter(program: &Path) -> Result<(), String> {
 }
 
 /// Returns the file in the working directory, or else in `PATH`.
-fn locate(bin: &str) -> Option<PathBuf> {
+pub(super) fn locate(bin: &str) -> Option<PathBuf> {
     let paths = if bin.contains('/') { None } else { std::env::var_os("PATH") };
     let paths = paths.unwrap_or_default();
     let commands = std::env::split_paths(&paths).map(|folder| folder.join(bin));
@@ -157,29 +168,48 @@ impl Launcher {
     /// Starts the program of a node in a process group of its own.
     pub(in crate::external) fn start(
         &mut self,
-        bin: &str,
-        args: &[String],
+        config: &Config,
         node: &str,
         seed: u64,
     ) -> io::Result<Process> {
+        let Config { bin, args, .. } = config;
         announce(bin, args);
-        if self.watchdog.is_none() {
-            self.prepare()?;
-        }
-        let data = self.folder.join(node);
+        let data = self.folder()?.join(node);
         std::fs::create_dir_all(&data)?;
-        let mut command = Command::new(locate(bin).ok_or(io::ErrorKind::NotFound)?);
+        let is_virtual = config.clock == Clock::Virtual;
+        let mut command = if is_virtual {
+            prelude::command(bin, args).inspect_err(|error| note_start_failure(bin, error))?
+        } else {
+            Command::new(locate(bin).ok_or(io::ErrorKind::NotFound)?)
+        };
         command.args(args).process_group(0);
         command.env("PARTITURA_DATA", data).env("PARTITURA_SEED", seed.to_string());
         // Python orders sets by a random hash. With one processor, Go leaves a goroutine waiting
         // while all threads sleep.
-        let defaults = [("PYTHONHASHSEED", "0"), ("GOMAXPROCS", "2")];
-        command.envs(defaults.into_iter().filter(|(name, _)| std::env::var_os(name).is_none()));
+        for (name, value) in [("PYTHONHASHSEED", "0"), ("GOMAXPROCS", "2")] {
+            let is_of_prelude = command.get_envs().any(|(set, _)| set == name);
+            if !is_of_prelude && std::env::var_os(name).is_none() {
+                command.env(name, value);
+            }
+        }
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let child = command.spawn().inspect_err(|error| note_start_failure(bin, error))?;
         self.groups.insert(child.id());
         self.report_groups();
-        Process::new(child)
+        let mut process = Process::new(child)?;
+        if is_virtual {
+            // No timer runs meanwhile, and a busy machine must not change the run.
+            process.patience = Duration::from_nanos(config.init_timeout.as_nanos());
+        }
+        Ok(process)
+    }
+
+    /// Returns a private folder that exists until the launcher is dropped or Partitura ends.
+    pub(super) fn folder(&mut self) -> io::Result<&Path> {
+        if self.watchdog.is_none() {
+            self.prepare()?;
+        }
+        Ok(&self.folder)
     }
 
     /// Ends a process and returns what it wrote to stderr.

@@ -1,7 +1,9 @@
 //! A running program: its pipes, and the wait until it is idle.
 #![expect(clippy::disallowed_types, reason = "programs use real time")]
 
+mod go;
 mod launcher;
+mod prelude;
 mod threads;
 
 pub(super) use launcher::{Launcher, check_program};
@@ -47,6 +49,8 @@ pub(super) struct Process {
     is_reported: bool,
     /// The time after which its output is collected without waiting.
     pub(super) deadline: Option<Instant>,
+    /// The longest wait until it is idle.
+    patience: Duration,
 }
 
 impl Process {
@@ -71,6 +75,7 @@ impl Process {
             is_paused: false,
             is_reported: false,
             deadline: None,
+            patience: BUSY_MAX,
         })
     }
 
@@ -157,7 +162,7 @@ impl Process {
     /// Waits until the pipes are empty and all threads sleep.
     fn await_idle(&mut self) {
         let began = Instant::now();
-        let limit = if self.is_busy() { GRACE } else { BUSY_MAX };
+        let limit = if self.is_busy() { GRACE } else { self.patience };
         let limit =
             self.deadline.map_or(limit, |at| limit.min(at.saturating_duration_since(began)));
         while began.elapsed() < limit && self.output.len() <= OUTPUT_MAX {

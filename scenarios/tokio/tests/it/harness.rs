@@ -245,16 +245,16 @@ fn the_last_change_of_the_value_that_a_check_names_has_a_row() {
             let members = if node.id() == 2 && round >= 7 { vec![2] } else { vec![1, 2] };
             node.expose("members", members);
             node.expose("round", round);
-            tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+            tokio::time::sleep(Duration::from_millis(10)).await;
         }
         Ok(())
     };
-    let test = crate::calm(2, main).at_end("members-stay", |world| {
+    let cluster = crate::calm(2, main).at_end("members-stay", |world| {
         for (id, server) in world.up() {
             let members = server.exposed::<Vec<i32>>("members").unwrap();
             assert!(members.len() == 2, "n{id} has removed a peer");
         }
     });
-    let text = failure(test.run());
+    let text = failure(cluster.run());
     assert!(text.contains("[1, 2] → [2]"), "{text}");
 }

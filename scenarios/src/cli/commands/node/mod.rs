@@ -102,8 +102,8 @@ pub(crate) struct NodeArguments {
     #[arg(long, alias = "consistency-models", value_name = "LEVEL", value_delimiter = ',')]
     #[arg(value_parser = PossibleValuesParser::new(values::models()))]
     isolation: Vec<String>,
-    /// Time of the program: wall, simulated (no timers of its own) or auto
-    /// [default: auto; for unique-ids wall]
+    /// Time of the program: virtual (simulated timers for Python, Node.js and source folders in
+    /// Go), wall, simulated (no timers of its own) or auto [default: auto; for unique-ids wall]
     #[arg(long, value_enum, hide_possible_values = true)]
     clock: Option<Clock>,
     /// Scenario file to write [default: partitura-out/PROGRAM-WORKLOAD.json]

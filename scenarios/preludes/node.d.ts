@@ -1,0 +1,40 @@
+// The parts of Node.js that the prelude uses.
+
+interface Bytes {
+  includes(text: string): boolean;
+  indexOf(text: string): number;
+  subarray(start: number, end?: number): Bytes;
+}
+declare const Buffer: {
+  alloc(size: number): Bytes;
+  concat(parts: Bytes[]): Bytes;
+  from(bytes: number[]): Bytes;
+};
+declare const process: {
+  env: Record<string, string | undefined>;
+  stdout: { write(text: string): void; writableLength: number };
+  exit(code: number): never;
+  on(event: "beforeExit", listener: () => void): void;
+};
+declare module "node:crypto" {
+  const webcrypto: object;
+}
+declare module "node:fs" {
+  function readSync(file: number, buffer: Bytes): number;
+}
+declare module "node:module" {
+  function syncBuiltinESMExports(): void;
+}
+declare module "node:stream" {
+  class Readable {
+    constructor(options: { read(): void });
+    push(text?: string): void;
+  }
+}
+declare module "node:timers" {
+  function setImmediate(callback: () => void): void;
+}
+declare module "node:timers/promises" {}
+declare module "node:util" {
+  const promisify: { custom: symbol };
+}

@@ -1,0 +1,123 @@
+//! The virtual clock: starts a program with a prelude, which gives it the time and the random
+//! numbers of the simulation. See `scenarios/preludes/README.md`.
+
+use std::collections::BTreeMap;
+use std::ffi::{OsStr, OsString};
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::{Mutex, PoisonError};
+
+use super::go;
+use super::launcher::{Launcher, check_executable, first_bytes, locate};
+
+const PYTHON: &str = include_str!("../../../preludes/sitecustomize.py");
+const NODE_JS: &str = include_str!("../../../preludes/prelude.cjs");
+
+/// A language that has a prelude.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Language {
+    Go,
+    Python,
+    NodeJs,
+}
+
+impl Language {
+    /// Finds the language of a program, and checks that its tools exist. It starts nothing.
+    pub(super) fn of(bin: &str, args: &[String]) -> Result<Self, String> {
+        if is_go_source(Path::new(bin)) {
+            let missing = || format!("`--clock virtual` builds `{bin}`, and needs `go` in `PATH`");
+            return locate("go").map(|_| Self::Go).ok_or_else(missing);
+        }
+        let unsupported = || {
+            format!(
+                "`--clock virtual` needs a script for Python or Node.js, or the source folder of \
+                 a program in Go; found `{bin}`. Other programs can use the service `sim-clock`, \
+                 or real time with `--clock auto`"
+            )
+        };
+        let path = locate(bin);
+        if path.is_none() && Path::new(bin).is_dir() {
+            return Err(unsupported());
+        }
+        check_executable(bin)?;
+        let start = path.as_deref().and_then(first_bytes).unwrap_or_default();
+        let script = String::from_utf8_lossy(start.strip_prefix(b"#!").unwrap_or_default());
+        let words = script.lines().take(1).flat_map(str::split_whitespace);
+        // Without a script as its argument, a file called `node` is no interpreter.
+        let command = (!args.is_empty()).then_some(bin);
+        words.chain(command).find_map(Self::of_interpreter).ok_or_else(unsupported)
+    }
+
+    fn of_interpreter(path: &str) -> Option<Self> {
+        let name = Path::new(path).file_name()?.to_str()?;
+        match name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.') {
+            "python" => Some(Self::Python),
+            "node" | "nodejs" => Some(Self::NodeJs),
+            _ => None,
+        }
+    }
+}
+
+fn is_go_source(path: &Path) -> bool {
+    let is_go = |file: &Path| file.is_file() && file.extension().is_some_and(|end| end == "go");
+    let mut entries = fs::read_dir(path).into_iter().flatten().flatten();
+    is_go(path) || entries.any(|entry| is_go(&entry.path()))
+}
+
+/// A program with its prelude.
+struct Installed {
+    program: PathBuf,
+    environment: Vec<(&'static str, OsString)>,
+    /// Its watchdog removes the files when Partitura ends.
+    _owner: Launcher,
+}
+
+/// Returns the command that starts a program, without its arguments. All runs share one build.
+pub(super) fn command(bin: &str, args: &[String]) -> io::Result<Command> {
+    type Programs = BTreeMap<String, io::Result<Installed>>;
+    static PROGRAMS: Mutex<Programs> = Mutex::new(BTreeMap::new());
+    let mut programs = PROGRAMS.lock().unwrap_or_else(PoisonError::into_inner);
+    let result = programs.entry(bin.to_owned()).or_insert_with(|| install(bin, args));
+    let installed = result.as_ref().map_err(|error| io::Error::other(error.to_string()))?;
+    let mut command = Command::new(&installed.program);
+    command.envs(installed.environment.clone()).env("PARTITURA_PRELUDE", "1");
+    Ok(command)
+}
+
+fn install(bin: &str, args: &[String]) -> io::Result<Installed> {
+    let language = Language::of(bin, args).map_err(io::Error::other)?;
+    let mut owner = Launcher::default();
+    let folder = owner.folder()?.canonicalize()?;
+    let program = if language == Language::Go {
+        go::build(Path::new(bin), &folder)?
+    } else {
+        locate(bin).ok_or(io::ErrorKind::NotFound)?
+    };
+    let environment = match language {
+        // The prelude decides when garbage is collected.
+        Language::Go => vec![("GOMAXPROCS", OsString::from("1")), ("GOGC", OsString::from("off"))],
+        Language::Python => {
+            fs::write(folder.join("sitecustomize.py"), PYTHON)?;
+            vec![prepended("PYTHONPATH", folder.as_os_str(), ":")]
+        }
+        Language::NodeJs => {
+            let file = folder.join("prelude.cjs");
+            fs::write(&file, NODE_JS)?;
+            let option = format!("--require \"{}\"", file.display());
+            vec![prepended("NODE_OPTIONS", OsStr::new(&option), " ")]
+        }
+    };
+    Ok(Installed { program, environment, _owner: owner })
+}
+
+/// Returns a variable of the environment with an item before those of the user.
+fn prepended(name: &'static str, item: &OsStr, separator: &str) -> (&'static str, OsString) {
+    let mut value = item.to_owned();
+    if let Some(rest) = std::env::var_os(name).filter(|rest| !rest.is_empty()) {
+        value.push(separator);
+        value.push(rest);
+    }
+    (name, value)
+}

@@ -1,0 +1,95 @@
+//! `partitura node --clock virtual`, with programs that use the timers of their languages.
+
+#![cfg(target_os = "linux")]
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use std::process::Command;
+
+use crate::folder::{Folder, assert_result};
+
+/// A busy machine can need a long time to start a program.
+const NODE: &str = "node --clock virtual -w g-set --duration 1s --convergence 1s --rate 20 \
+                    --set config.init_timeout=120s";
+/// A single server loses its elements in a crash.
+const CRASH: &str = "--nodes 1 --chaos crash --no-files";
+
+/// A folder in which `timers` has the programs.
+fn folder() -> Folder {
+    let folder = Folder::new("virtual-clock");
+    let programs = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/testdata/timers");
+    std::os::unix::fs::symlink(programs, folder.0.join("timers")).unwrap();
+    folder
+}
+
+/// Only `.ci/run` requires the tools of all languages.
+fn is_installed(tool: &str) -> bool {
+    let is_found = Command::new(tool).arg("--help").output().is_ok();
+    let is_required = std::env::var_os("PARTITURA_ALL_LANGUAGES").is_some();
+    assert!(is_found || !is_required, "`{tool}` is missing");
+    is_found
+}
+
+#[track_caller]
+fn expect(folder: &Folder, words: &str, code: i32, part: &str) {
+    let (found, out, err) = folder.texts(words);
+    let text = (out + &err).split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(found == code && text.contains(part), "{words}: {found}: {text}");
+}
+
+/// Elements reach the other server only if the timers fire.
+fn assert_repeats(program: &str) {
+    let folder = folder();
+    let pause = "--nodes 2 --chaos pause --no-files --detail full";
+    expect(&folder, &format!("{NODE} {pause} --bin {program}"), 0, "held eventual-visibility");
+    folder.run(&format!("{NODE} --nodes 2 --chaos crash,pause --save a.json --bin {program}"));
+    expect(&folder, "verify a.json --seeds 2", 0, "equal: 2 of 2");
+    expect(&folder, &format!("{NODE} {CRASH} --bin {program}"), 1, "the failure repeats");
+}
+
+#[test]
+fn go_repeats() {
+    if is_installed("go") {
+        assert_repeats("timers");
+    }
+}
+
+#[test]
+fn python_repeats() {
+    assert_repeats("python3 -- timers/main.py");
+}
+
+#[test]
+fn node_js_repeats() {
+    if is_installed("node") {
+        assert_repeats("node -- timers/main.mjs");
+    }
+}
+
+#[test]
+fn failure_that_does_not_repeat_says_so() {
+    let words = format!("{NODE} {CRASH} --bin python3 -- timers/main.py pid");
+    expect(&folder(), &words, 1, "this run does not repeat");
+}
+
+#[test]
+fn another_language_is_bad_input() {
+    assert_result(&folder(), &format!("{NODE} --bin sh"), 2, "a script for Python or Node.js");
+}
+
+#[test]
+fn missing_go_is_bad_input() {
+    let folder = folder();
+    let mut command = folder.command(&format!("{NODE} --bin timers"));
+    let output = command.env("PATH", &folder.0).output().unwrap();
+    assert_eq!(output.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("needs `go`"));
+}
+
+#[test]
+fn error_of_the_go_compiler_is_bad_input() {
+    if is_installed("go") {
+        let folder = folder();
+        folder.file("main.go", "package main\nfunc main() { serve() }\n");
+        assert_result(&folder, &format!("{NODE} --bin main.go"), 2, "undefined: serve");
+    }
+}
