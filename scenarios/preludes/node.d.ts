@@ -34,7 +34,9 @@ declare module "node:stream" {
 declare module "node:timers" {
   function setImmediate(callback: () => void): void;
 }
-declare module "node:timers/promises" {}
+declare module "node:timers/promises" {
+  const scheduler: { wait(ms: number, options?: { signal?: AbortSignal }): Promise<unknown> };
+}
 declare module "node:util" {
   const promisify: { custom: symbol };
 }

@@ -12,6 +12,7 @@ const nodeTimers = require("node:timers");
 const timerPromises = require("node:timers/promises");
 const { promisify } = require("node:util");
 
+const MICROSECOND = 1e3;
 const MILLISECOND = 1e6;
 const EPOCH_MS = 1.7e12;
 const DELAY_MS_MAX = 2 ** 31 - 1;
@@ -155,6 +156,7 @@ function replaceTimers() {
   Object.assign(globalThis, functions);
   Object.assign(nodeTimers, functions);
   Object.assign(timerPromises, { setTimeout: sleep, setInterval: ticks });
+  timerPromises.scheduler.wait = (ms, options) => sleep(ms, undefined, options);
   AbortSignal.timeout = (ms) => {
     const controller = new AbortController();
     const reason = new DOMException("The operation was aborted due to timeout", "TimeoutError");
@@ -164,18 +166,21 @@ function replaceTimers() {
 }
 
 function replaceTime() {
-  Date.now = () => EPOCH_MS + Math.floor(now / MILLISECOND);
+  let reading = 0;
+  // It never repeats a value: programs make ids from the time, or loop until it changes.
+  const readClock = () => (reading = Math.max(reading + MICROSECOND, now));
+  Date.now = () => EPOCH_MS + Math.floor(readClock() / MILLISECOND);
   globalThis.Date = new Proxy(Date, {
     apply: () => new Date().toString(),
     construct: (real, args, target) =>
       Reflect.construct(real, args.length > 0 ? args : [Date.now()], target),
   });
-  performance.now = () => now / MILLISECOND;
+  performance.now = () => readClock() / MILLISECOND;
   const hrtime = ([seconds, nanoseconds] = [0, 0]) => {
-    const elapsed = now - seconds * 1e9 - nanoseconds;
+    const elapsed = readClock() - seconds * 1e9 - nanoseconds;
     return [Math.floor(elapsed / 1e9), elapsed % 1e9];
   };
-  hrtime.bigint = () => BigInt(now);
+  hrtime.bigint = () => BigInt(readClock());
   Object.assign(process, { hrtime, uptime: () => now / 1e9 });
 }
 

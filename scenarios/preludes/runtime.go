@@ -14,6 +14,7 @@ import (
 )
 
 const (
+	simMicrosecond = 1_000
 	simMillisecond = 1_000_000
 	simEpoch       = 1_700_000_000_000 * simMillisecond
 	simName        = `"partitura-prelude"`
@@ -23,6 +24,7 @@ const (
 
 var (
 	simStart    int64     // The time of day at which the run began.
+	simReading  int64     // The last time of day that the program has read.
 	simAlarms   []int64   // The times of the unanswered sleeps; the earliest is last.
 	simReceived []byte    // What has been read from the real stdin, and not yet processed.
 	simInput    []byte    // What the program has yet to read.
@@ -131,6 +133,15 @@ func simDeliver(message string) {
 	if len(simHasInput) == 0 {
 		simHasInput <- true
 	}
+}
+
+// simReadClock never repeats a time of day: programs make ids from it, or loop until it changes.
+func simReadClock() (seconds int64, nanoseconds int32, monotonic int64) {
+	simReading += simMicrosecond
+	if simReading < faketime {
+		simReading = faketime
+	}
+	return simReading / 1e9, int32(simReading % 1e9), faketime
 }
 
 // SimReadInput replaces the system call that reads stdin.

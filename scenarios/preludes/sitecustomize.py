@@ -6,6 +6,7 @@ Threads take turns: one runs until it waits, and every way to wait leads to `Sch
 from __future__ import annotations
 
 import _thread
+import builtins
 import datetime
 import io
 import math
@@ -24,6 +25,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
+MICROSECOND = 10**3
 MILLISECOND = 10**6
 SECOND = 10**9
 EPOCH = 1_700_000_000 * SECOND
@@ -181,6 +183,7 @@ def replace_threads() -> None:
 
 def replace_input() -> None:
     real_read = os.read
+    real_open = open
 
     def select_files(reads: Any, writes: Any, errors: Any, timeout: float | None = None) -> object:
         scheduler.wait(lambda: any(real_select(reads, writes, errors, 0)), timeout)
@@ -197,17 +200,31 @@ def replace_input() -> None:
                 select_files([0], [], [])
             return super().readinto(buffer)
 
-    replace(os, read=read)
+    def open_file(file: Any, mode: str = "r", *args: Any, **options: Any) -> Any:
+        if file not in (0, "/dev/stdin"):
+            return real_open(file, mode, *args, **options)
+        reader = io.BufferedReader(Input(0, closefd=False))
+        return reader if "b" in mode else io.TextIOWrapper(reader, encoding="utf-8")
+
+    replace(builtins, open=open_file)
+    replace(os, read=read, fdopen=open_file)
     replace(select, select=select_files)
     # The event loop of asyncio waits here.
     replace(selectors.SelectSelector, _select=staticmethod(select_files))
     replace(selectors, DefaultSelector=selectors.SelectSelector)
-    sys.stdin = io.TextIOWrapper(io.BufferedReader(Input(0, closefd=False)), encoding="utf-8")
+    sys.stdin = open_file(0)
 
 
 def replace_time(seed: int) -> None:
     # Servers that seed a generator with the time must get different numbers.
     start = EPOCH + seed % MILLISECOND
+    reading = 0
+
+    def read_clock() -> int:
+        """Never repeats a value: programs make ids from the time, or loop until it changes."""
+        nonlocal reading
+        reading = max(reading + MICROSECOND, simulator.now)
+        return reading
 
     def sleep(seconds: float) -> None:
         scheduler.wait(lambda: False, seconds)
@@ -221,8 +238,8 @@ def replace_time(seed: int) -> None:
         def utcnow(cls) -> DateTime:
             return cls.now(datetime.timezone.utc).replace(tzinfo=None)
 
-    replace(time, time_ns=lambda: start + simulator.now, time=lambda: time.time_ns() / SECOND)
-    replace(time, monotonic_ns=lambda: simulator.now, monotonic=lambda: simulator.now / SECOND)
+    replace(time, time_ns=lambda: start + read_clock(), time=lambda: time.time_ns() / SECOND)
+    replace(time, monotonic_ns=read_clock, monotonic=lambda: simulator.now / SECOND)
     replace(time, perf_counter_ns=time.monotonic_ns, perf_counter=time.monotonic, sleep=sleep)
     replace(threading, _time=time.monotonic)
     replace(queue, time=time.monotonic)

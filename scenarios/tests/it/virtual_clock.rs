@@ -93,3 +93,20 @@ fn error_of_the_go_compiler_is_bad_input() {
         assert_result(&folder, &format!("{NODE} --bin main.go"), 2, "undefined: serve");
     }
 }
+
+/// The requests that have waited during a pause are all read at one instant.
+#[test]
+fn two_readings_of_the_clock_differ() {
+    const PROGRAM: &str = "
+import json, time
+for line in open(0):
+    request = json.loads(line)
+    body = request['body']
+    reply = {'type': body['type'] + '_ok', 'in_reply_to': body['msg_id'], 'id': time.time_ns()}
+    print(json.dumps({'src': request['dest'], 'dest': request['src'], 'body': reply}), flush=True)
+";
+    let options = "--nodes 1 --concurrency 6 --chaos pause --no-files --detail full";
+    let words = format!("{} {options}", NODE.replace("g-set", "unique-ids"));
+    let words = format!("{words} --bin python3 -- ids.py");
+    expect(folder().file("ids.py", PROGRAM), &words, 0, "held unique-ids");
+}

@@ -51,7 +51,15 @@ pub(crate) fn excerpt(bytes: &[u8]) -> String {
     let first = lines.next().unwrap_or_default();
     // In the protocol of Redis, a line with a length precedes each word.
     let is_length = |line: &[u8]| matches!(line, [b'*' | b'$', b'0'..=b'9', ..]);
-    let words: Vec<&[u8]> = lines.filter(|line| !line.is_empty() && !is_length(line)).collect();
+    let announces_word = |line: &[u8]| matches!(line, [b'$', b'1'..=b'9', ..]);
+    let mut is_word = announces_word(first);
+    let mut words: Vec<&[u8]> = Vec::new();
+    for line in lines.filter(|line| !line.is_empty()) {
+        if is_word || !is_length(line) {
+            words.push(line);
+        }
+        is_word = !is_word && announces_word(line);
+    }
     let line = if is_length(first) && !words.is_empty() { &words.join(&b' ') } else { first };
     let is_text = line.iter().all(|byte| byte.is_ascii_graphic() || *byte == b' ');
     match bytes.len() {

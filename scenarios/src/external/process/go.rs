@@ -31,6 +31,11 @@ const EDITS: &[Edit] = &[
     // The tag `faketime` puts a binary header before each output.
     Edit { file: "runtime/time_fake.go", old: "!(fd == 1 || fd == 2)", new: "true" },
     Edit {
+        file: "runtime/time_fake.go",
+        old: "faketime / 1e9, int32(faketime % 1e9), faketime",
+        new: "simReadClock()",
+    },
+    Edit {
         file: "syscall/syscall_unix.go",
         old: "func Read(fd int, p []byte) (n int, err error) {",
         new: "$0 if fd == 0 { return runtime.SimReadInput(p), nil }",
