@@ -36,7 +36,9 @@ fn has_held(run: &Value, name: &str) -> bool {
 #[test]
 fn incidents_have_their_true_reasons() {
     let sentinel = "sen-failover-end-to-end --seed 5".to_owned();
+    let primary = "pb-fullsync-blocks@self-shrink --set network.delay=7ms".to_owned();
     for (scenario, words, expected) in [
+        (primary, "A waits for its backups", 100.0..140.0),
         (incident("moved-replica"), "still tries node1, although node5", 999.0..1_001.0),
         (incident("tilt"), "TILT", 110_000.0..125_000.0),
         (incident("in-doubt"), "db1 is down", 9_999.0..10_001.0),

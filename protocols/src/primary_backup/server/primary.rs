@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Duration, Instant, Key, NodeId, Operation, Reply};
+use sim_engine::{Duration, Instant, Key, NodeId, Operation, Reply, Wait, WaitKind};
 
 use super::{Cx, Out};
-use crate::kit::{Answer, Request, of_kind};
+use crate::kit::{Answer, Request, caption, of_kind};
 use crate::primary_backup::config::{Acknowledgment, Shipping, WaitPoint};
 use crate::primary_backup::facts::Fact;
 use crate::primary_backup::message::{Batch, Message};
@@ -215,7 +215,15 @@ impl Primary {
         let timeout = if cx.mutant(EARLY_FALLBACK) { Duration::ZERO } else { timeout };
         let oldest = self.appended.range(self.commit + 1..).next();
         let late = oldest.map(|(index, at)| (*index, cx.monotonic() - *at));
-        match (cx.config().acknowledgment, late.filter(|(_, waited)| *waited >= timeout)) {
+        let late = late.filter(|(_, waited)| *waited >= timeout);
+        // From a proposal on, the primary waits for the manager.
+        if let Some((_, waited)) = late.filter(|_| self.proposal.is_none()) {
+            out.explain_wait(|| {
+                let wait = Wait::new(WaitKind::Deadline, caption!("{node} waits for its backups"));
+                Some(wait.lasting(waited).by_time("ack_timeout", timeout))
+            });
+        }
+        match (cx.config().acknowledgment, late) {
             (Acknowledgment::SemiSync, Some((_, waited))) => {
                 self.has_fallen_back = true;
                 out.emit(Fact::FellBack { waited });
