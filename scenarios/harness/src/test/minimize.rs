@@ -81,23 +81,20 @@ mod tests {
 
     #[test]
     fn a_later_seed_with_a_smaller_failure_is_reported_with_any_number_of_threads() {
-        let test = Test::new(&fake::shipped("raft-chaos").unwrap()).mutant("no-dedupe");
+        let test = Test::new(&fake::shipped("raft-chaos").unwrap()).mutant("truncate-always");
         let sweep = test.sweep("raft");
         let smallest = |first, others: &[u64], jobs| {
             let minimizer = Minimizer {
                 sweep: &sweep,
-                invariant: "exactly-once",
+                invariant: "durability",
                 command: &|seed| format!("seed {seed}"),
                 workers: &Workers::new(Some(jobs)),
             };
             minimizer.smallest(first, others).unwrap()
         };
-        let mut alone = [0, 9].map(|seed| (parts(&smallest(seed, &[], 2)), seed));
-        alone.sort_unstable();
-        let [(fewest, later), (_, first)] = alone;
-        let best = smallest(first, &[later], 1);
-        assert!(parts(&best) <= fewest.max(PARTS_ENOUGH), "{alone:?}\n{}", best.text());
-        assert_eq!(best.command, format!("seed {}", best.original_seed()));
-        assert_eq!(smallest(first, &[later], 3).text(), best.text());
+        assert!(parts(&smallest(7, &[], 2)) > PARTS_ENOUGH, "the first seed would end the search");
+        let best = smallest(7, &[4], 1);
+        assert_eq!((best.original_seed(), best.command.as_str()), ("4", "seed 4"));
+        assert_eq!(smallest(7, &[4], 3).text(), best.text());
     }
 }
