@@ -16,8 +16,9 @@ use reports::sweep::Judgment;
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem, verdict_of};
 use crate::cli::args::{Detail, Format, Preset};
-use crate::cli::commands::run::{drawn_as, report_of};
-use crate::cli::commands::run_files::{locate_engine, name_files, write_files};
+use crate::cli::commands::run::simulate::{drawn_as, report_of};
+use crate::cli::commands::run::tell::{locate_engine, name_files};
+use crate::cli::commands::run::write::write_files;
 use crate::cli::exports::{Kind, draft_exports, draft_pictures, exports, light_figure};
 use crate::cli::files::{self, Files};
 use crate::cli::language::LanguageArguments;

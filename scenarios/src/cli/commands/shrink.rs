@@ -19,7 +19,7 @@ use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
 use crate::cli::args::{Format, ShrinkArguments};
 use crate::cli::commands::replay::{recurring, report_of_failure};
 use crate::cli::mishaps::Mishaps;
-use crate::cli::{command, files, folder, input, interrupt, output};
+use crate::cli::{command, files, folder, input, interrupt, output, progress};
 use crate::scenario::Scenario;
 use crate::scenario::randomized;
 
@@ -40,6 +40,7 @@ struct Printed<'f> {
 }
 
 pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
+    progress::stage("reproducing the failure");
     let found = match load_failure(arguments)? {
         Some(failure) => failure,
         None => match find_failure(arguments)? {
@@ -60,6 +61,7 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
     let began = Clock::now();
     let mut mishaps = Mishaps::default();
     let workers = interrupt::workers(arguments.jobs);
+    progress::stage("minimizing (Ctrl-C keeps the result so far)");
     let small = mishaps.keep(guarded(|| shrink(&found, &workers)));
     if workers.is_interrupted() {
         mishaps.note(interrupt::NOTE);

@@ -12,7 +12,7 @@ use sim_engine::EventKind;
 
 use crate::cli::answer::{Answer, MET, UNMET};
 use crate::cli::chart_figure::Charted;
-use crate::cli::commands::run::report_of;
+use crate::cli::commands::run::simulate::report_of;
 use crate::cli::language::LanguageArguments;
 use crate::cli::{command, comparison, index, input, output};
 use crate::compare::compared;

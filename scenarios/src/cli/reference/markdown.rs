@@ -40,8 +40,6 @@ These pages have the exact rules behind the guides:
 - [Recordings](recordings.md)
 - [Search and glossary](glossary.md)
 - [Translations](translations.md)
-- [Former names](former-names.md)
-- [Upgrading scenarios of real systems](protocol-upgrades.md)
 ";
 
 pub(in crate::cli) fn text(page: &Page) -> String {

@@ -15,7 +15,7 @@ use reports::player::{self, Chapter, Exhibit, Lesson, Link, Place};
 use super::Built;
 use super::outline::Outline;
 use crate::cli::chart_figure::Charted;
-use crate::cli::commands::run::report_of;
+use crate::cli::commands::run::simulate::report_of;
 use crate::cli::engine::Location;
 use crate::cli::files::Files;
 use crate::cli::{advice, captions, charts, command, engine, progress, proved_waits};

@@ -1,22 +1,101 @@
-//! The second run of a poster: the same seed with or without one change.
+//! Stage 2: records a run of each system, and for a poster a second one that differs by one change.
 
 use partitura::document::Problem;
-use partitura::run::{Prepared, prepare};
-use reports::{Change, Contrast};
+use partitura::run::{Prepared, abridged, prepare, recorded};
+use reports::{Change, Contrast, Report};
 use serde_json::Value;
 
-use crate::cli::args::RunArguments;
-use crate::cli::commands::run::report;
-use crate::scenario::Scenario;
+use super::read::{Request, command_of};
+use crate::cli::args::{Detail, Preset, RunArguments};
+use crate::cli::{advice, engine, panic, progress, proved_waits};
+use crate::scenario::{Randomized, Scenario};
+
+pub(super) fn reports(request: &Request<'_>) -> Result<Vec<Report>, Problem> {
+    advice::before_run_of(request.systems.iter().map(node_count).max().unwrap_or(0));
+    let mut reports = Vec::new();
+    for system in &request.systems {
+        let is_poster = request.arguments.preset == Preset::Poster;
+        let contrast = is_poster.then(|| contrast(request, &system.prepared)).transpose()?;
+        let report = report(&system.scenario, &system.prepared, request.seed, request.arguments);
+        reports.push(Report { contrast, ..report });
+    }
+    Ok(reports)
+}
+
+fn node_count(system: &Randomized) -> usize {
+    let file = &system.scenario.file;
+    let index = file.systems.iter().position(|own| own.name == system.prepared.system);
+    index.and_then(|index| partitura::check::nodes_of(file, index).ok()).map_or(0, |all| all.len())
+}
+
+/// Runs one system.
+fn report(scenario: &Scenario, prepared: &Prepared, seed: u64, arguments: &RunArguments) -> Report {
+    let record = if needs_all_events(scenario, arguments) { recorded } else { abridged };
+    let mut report = report_with(record, prepared, seed, command_of(scenario, seed, arguments));
+    proved_waits::keep(scenario, prepared, &mut report);
+    if arguments.rows {
+        report.subject = report.first_violated().map(str::to_owned);
+    }
+    let report = drawn_as(report, arguments.preset, arguments.detail);
+    Report { changes: arguments.sets.clone(), ..report }
+}
+
+/// Returns `true` if an output counts or lists the events of the whole run.
+fn needs_all_events(scenario: &Scenario, arguments: &RunArguments) -> bool {
+    let is_summary = |export: &String| {
+        ["svg", "png", "pdf", "html", "outcome", "text", "captions"]
+            .iter()
+            .any(|kind| export.starts_with(kind))
+    };
+    let is_comparison = arguments.system.is_none() && scenario.systems().len() > 1;
+    is_comparison
+        || arguments.charts
+        || arguments.detail == Detail::Full
+        || arguments.preset == Preset::Poster
+        || !arguments.exports.iter().all(is_summary)
+}
+
+/// Runs one seed and records it. `command` repeats the run.
+pub(in crate::cli) fn report_of(prepared: &Prepared, seed: u64, command: String) -> Report {
+    report_with(recorded, prepared, seed, command)
+}
+
+fn report_with(
+    record: fn(&Prepared, u64, String) -> Report,
+    prepared: &Prepared,
+    seed: u64,
+    command: String,
+) -> Report {
+    panic::now_running(&command);
+    progress::stage("simulating");
+    let report = record(prepared, seed, command);
+    progress::stage("working");
+    Report { source: engine::source(prepared, seed), ..report }
+}
+
+/// Applies `--preset` and `--detail`.
+pub(in crate::cli) fn drawn_as(report: Report, preset: Preset, detail: Detail) -> Report {
+    let detail = match detail {
+        Detail::Lesson => reports::figure::Detail::Lesson,
+        Detail::Full => reports::figure::Detail::Full,
+    };
+    Report { preset: page(preset), detail, ..report }
+}
+
+const fn page(preset: Preset) -> reports::figure::Preset {
+    match preset {
+        Preset::Figure => reports::figure::Preset::Figure,
+        Preset::Readme => reports::figure::Preset::Readme,
+        Preset::Slide => reports::figure::Preset::Slide,
+        Preset::Steps => reports::figure::Preset::Steps,
+        Preset::Poster => reports::figure::Preset::Poster,
+    }
+}
 
 /// Runs the scenario to compare with: the unchanged scenario if this run has changes, otherwise the
 /// first variant that has the same system.
-pub(super) fn contrast(
-    scenario: &Scenario,
-    prepared: &Prepared,
-    seed: u64,
-    arguments: &RunArguments,
-) -> Result<Contrast, Problem> {
+fn contrast(request: &Request<'_>, prepared: &Prepared) -> Result<Contrast, Problem> {
+    let Request { scenario, arguments, seed, .. } = *request;
     if arguments.randomize {
         return Err(Problem::new("`--preset poster` cannot be used with `--randomize`")
             .hint("a poster shows one change: `--set PATH=VALUE` or `--mutant NAME`".to_owned()));
