@@ -62,7 +62,7 @@ pub(super) fn add_defaults(system: &mut System) {
         }
         // The model has no renamed commands, ACL or memory, and no other priority would help.
         if process.obstacle.is_some() && kind == Kind::Cluster {
-            process.settings.insert("cluster-replica-no-failover", "yes".to_owned());
+            process.settings.insert(crate::running::Obstacle::CLUSTER_OPTION, "yes".to_owned());
         } else if process.rejects_promotion || process.obstacle.is_some() {
             process.settings.insert("replica-priority", "0".to_owned());
         }

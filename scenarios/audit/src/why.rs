@@ -85,9 +85,7 @@ impl Reasons {
         let parts: Vec<&OutageReason> = recorded.into_iter().flatten().filter(holds).collect();
         let clause = |part: &OutageReason| {
             let setting = if has_own_setting(part) { None } else { part.setting.as_ref() };
-            // In the model, this setting stands in for an obstacle.
-            let is_stand_in =
-                setting.is_some_and(|it| it.starts_with("cluster-replica-no-failover"));
+            let is_stand_in = part.option.as_deref() == Some(Obstacle::CLUSTER_OPTION);
             let mut failing = case.nodes.iter().filter(|node| is_stand_in && node.fails.first);
             let obstacle = failing.find_map(|node| node.process.obstacle);
             let setting = obstacle.map(Obstacle::keyword).or_else(|| setting.cloned());

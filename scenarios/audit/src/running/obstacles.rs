@@ -16,6 +16,9 @@ pub(crate) enum Obstacle {
 }
 
 impl Obstacle {
+    /// In the model of a cluster, this option stands in for an obstacle.
+    pub(crate) const CLUSTER_OPTION: &str = "cluster-replica-no-failover";
+
     /// Stands in the reason of a stop, in the place of a setting.
     pub(crate) fn keyword(self) -> String {
         match self {
