@@ -20,6 +20,8 @@ const STEPS_MAX: usize = 20;
 /// Other decisions are added while there are fewer rows than this, but at least a few of them.
 const ROWS_USUAL: usize = 20;
 const DECISIONS_MIN: usize = 2;
+/// With so many rows, an earlier command gets no second one for its effect.
+const ROWS_CROWDED: usize = 2 * ROWS_USUAL;
 /// The different steps of a node that is stuck.
 const HABITS_MAX: usize = 5;
 /// With more held messages than this, they are the noise of a random run.
@@ -182,7 +184,10 @@ impl<'t> Selection<'t> {
 
     /// Adds what commands and held messages have done, and the first step of a mutant.
     fn add_consequences(&mut self, index: &Index<'t>) {
-        for command in self.faults.iter().filter(|event| faults::is_command(event)) {
+        for command in self.faults.iter().rev().filter(|event| faults::is_command(event)) {
+            if self.paths.steps.len() + self.faults.len() >= ROWS_CROWDED {
+                break;
+            }
             let mut effects = index.consequences_of(command.id);
             if let Some(effect) = effects.find(|effect| effect.node.is_some()) {
                 self.paths.add_event(index, effect);
