@@ -8,7 +8,6 @@ use super::fold::SCORE_MIN;
 use super::pick::{causes_of, is_mentioned, lost_in};
 use super::rounds::Round;
 use crate::report::violations;
-use crate::script::Script;
 use crate::sort::{IntoSet, Sort};
 use crate::story::{Fate, Message, Scene, Story, episode};
 
@@ -25,8 +24,7 @@ pub(super) fn hide(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
             round.score = 0;
         }
     }
-    let has_stories = scene.script.is_some_and(Script::chooses_messages);
-    if is_crowded(scene) || episode::is_needed(scene) || has_stories {
+    if is_crowded(scene) || episode::is_needed(scene) {
         hide_all_but_causes(scene, story, rounds);
     }
 }
@@ -36,23 +34,54 @@ pub(super) fn is_crowded(scene: &Scene<'_>) -> bool {
     scene.failure.is_none() && violations(scene.trace).count() >= 3
 }
 
+/// Beside the usual stories, a script draws the exchange that causes each caption, and then the
+/// messages of its clients.
+pub(super) fn add_to_stories(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
+    let causes = direct_causes(scene, story);
+    for round in rounds {
+        round.score = if is_among(scene, round, &causes) {
+            2 * SCORE_MIN
+        } else if round.is_routine {
+            0
+        } else if is_of_client(scene, round) {
+            SCORE_MIN
+        } else {
+            // Too little to be drawn, but a fault prefers it as the message that it loses.
+            1
+        };
+    }
+}
+
 /// Keeps the exchanges that cause a step directly, and the messages of clients.
 fn hide_all_but_causes(scene: &Scene<'_>, story: &Story, rounds: &mut [Round]) {
-    let steps = story.steps.iter().filter(|step| step.sign.is_none() && !step.is_ending());
-    let causes: Vec<&Message<'_>> = steps.filter_map(|step| scene.received(step.event)).collect();
+    let causes = direct_causes(scene, story);
     for round in rounds {
-        let first = &scene.messages[round.messages[0]];
-        let is_cause = causes.iter().any(|cause| {
-            let is_like =
-                (cause.label, scene.exchange_of(cause)) == (first.label, scene.exchange_of(first));
-            let is_request =
-                round.messages.len() > 1 && scene.exchange_of(cause) == (round.sender, round.at);
-            is_like || is_request || (cause.from, cause.sent_at) == (round.sender, round.at)
-        });
-        if !(is_cause || scene.is_client(first.from) || scene.is_client(first.to)) {
+        if !is_among(scene, round, &causes) && !is_of_client(scene, round) {
             round.score = 0;
         }
     }
+}
+
+fn direct_causes<'s, 'a>(scene: &'s Scene<'a>, story: &Story) -> Vec<&'s Message<'a>> {
+    let steps = story.steps.iter().filter(|step| step.sign.is_none() && !step.is_ending());
+    steps.filter_map(|step| scene.received(step.event)).collect()
+}
+
+/// True if a round belongs to the exchange of one of these messages.
+fn is_among(scene: &Scene<'_>, round: &Round, causes: &[&Message<'_>]) -> bool {
+    let first = &scene.messages[round.messages[0]];
+    causes.iter().any(|cause| {
+        let is_like =
+            (cause.label, scene.exchange_of(cause)) == (first.label, scene.exchange_of(first));
+        let is_request =
+            round.messages.len() > 1 && scene.exchange_of(cause) == (round.sender, round.at);
+        is_like || is_request || (cause.from, cause.sent_at) == (round.sender, round.at)
+    })
+}
+
+fn is_of_client(scene: &Scene<'_>, round: &Round) -> bool {
+    let first = &scene.messages[round.messages[0]];
+    scene.is_client(first.from) || scene.is_client(first.to)
 }
 
 /// A message that is lost without a fault, because its connection is replaced, yields to the one

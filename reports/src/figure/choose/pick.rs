@@ -11,6 +11,7 @@ use super::lens::becomes;
 use super::lesson;
 use super::rounds::Round;
 use crate::preset::Detail;
+use crate::script::Script;
 use crate::sort::{IntoSet, Sort};
 use crate::story::{EventMap, Fate, Op, Scene, Sign, Story, Window};
 
@@ -163,6 +164,21 @@ fn relevance(what: &EventKind) -> i32 {
 
 /// Scores all rounds.
 pub(super) fn score(scene: &Scene<'_>, story: &Story, chosen: &Chosen, rounds: &mut [Round]) {
+    if chosen.detail == Detail::Lesson && scene.script.is_some_and(Script::chooses_messages) {
+        lesson::add_to_stories(scene, story, rounds);
+    } else {
+        weigh(scene, story, chosen, rounds);
+    }
+    if chosen.detail == Detail::Lesson {
+        lesson::hide(scene, story, rounds);
+    }
+    if chosen.detail == Detail::Full || !lesson::is_crowded(scene) {
+        show_a_loss(scene, story, rounds);
+    }
+}
+
+/// Estimates the relevance of rounds in a run for which no usual story says it.
+fn weigh(scene: &Scene<'_>, story: &Story, chosen: &Chosen, rounds: &mut [Round]) {
     let weights = Weights::of(scene, story, &chosen.ops);
     let mut seen: BTreeMap<(&str, &str, NodeId, bool), i32> = BTreeMap::new();
     let mut met: BTreeSet<(NodeId, Instant, bool)> = BTreeSet::new();
@@ -182,12 +198,6 @@ pub(super) fn score(scene: &Scene<'_>, story: &Story, chosen: &Chosen, rounds: &
     }
     lift_answers(scene, rounds);
     show_first_votes(scene, story, rounds);
-    if chosen.detail == Detail::Lesson {
-        lesson::hide(scene, story, rounds);
-    }
-    if chosen.detail == Detail::Full || !lesson::is_crowded(scene) {
-        show_a_loss(scene, story, rounds);
-    }
 }
 
 /// True if the next step is one of a receiver and is about these messages.

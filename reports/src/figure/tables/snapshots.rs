@@ -7,6 +7,7 @@ use sim_engine::{
     Cell, CrashCause, Duration, EventKind, Instant, NodeId, NodeView, RoleClass, Row, TraceEvent,
 };
 
+use super::replaced::replaced_before;
 use super::statement::sentence;
 use super::{owners, rows};
 use crate::figure::choose::Chosen;
@@ -109,12 +110,19 @@ pub(crate) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
     }
     shots.push(shot(scene, chosen.end_shot, &end_words(scene, chosen)));
     drop_what_shows_nothing(scene, &mut shots);
-    // A loss can show as a difference between two tables that each agree.
-    if needs_difference && scene.violation.is_none() {
-        let first = shots.iter().position(|shot| shot.difference.is_some());
-        shots.drain(..first.unwrap_or(shots.len()));
+    if needs_difference {
+        return with_difference(&shots);
     }
     shots
+}
+
+/// The snapshots whose logs differ, and those between which a log loses an entry.
+fn with_difference(shots: &[Shot]) -> Vec<Shot> {
+    let has_lost = |index: usize| index < shots.len() && !replaced_before(shots, index).is_empty();
+    let differs = |index: &usize| {
+        shots[*index].difference.is_some() || has_lost(*index) || has_lost(index + 1)
+    };
+    (0..shots.len()).filter(differs).map(|index| shots[index].clone()).collect()
 }
 
 /// True if a node crashes at this time with an entry that it did not have a moment earlier.
