@@ -1,5 +1,6 @@
 //! The progress of long work, on stderr if that is a terminal.
 
+use std::borrow::Cow;
 use std::io::{IsTerminal, Write};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::sync::{LazyLock, Mutex};
@@ -13,7 +14,7 @@ const TICK: Duration = Duration::from_millis(200);
 
 /// All bars, so that none overwrites another.
 static BARS: LazyLock<MultiProgress> = LazyLock::new(MultiProgress::new);
-static STAGE: Mutex<&str> = Mutex::new("working");
+static STAGE: Mutex<Cow<'_, str>> = Mutex::new(Cow::Borrowed("working"));
 
 /// Does the work. If it is long, a line shows its stage and its time until it ends.
 pub(super) fn during<T>(work: impl FnOnce() -> T) -> T {
@@ -38,7 +39,7 @@ fn show(ended: &Receiver<()>) {
     let style = style.unwrap_or_else(|_| ProgressStyle::default_spinner());
     let line = add(ProgressBar::no_length().with_style(style).with_elapsed(DELAY));
     loop {
-        line.set_message(STAGE.lock().map_or("", |stage| *stage));
+        line.set_message(STAGE.lock().map(|stage| stage.clone()).unwrap_or_default());
         line.tick();
         if !goes_on(TICK) {
             break;
@@ -48,9 +49,9 @@ fn show(ended: &Receiver<()>) {
 }
 
 /// Names what the program does from now on.
-pub(super) fn stage(name: &'static str) {
+pub(super) fn stage(name: impl Into<Cow<'static, str>>) {
     if let Ok(mut stage) = STAGE.lock() {
-        *stage = name;
+        *stage = name.into();
     }
 }
 

@@ -29,7 +29,7 @@ pub use recheck::{Finding, Recheck, recheck};
 pub use regression::{
     FailureFiles, Regression, accept_command, changed_command, failure_files, in_file, replay,
 };
-pub use shrink::{Small, shrink, shrink_until};
+pub use shrink::{Small, shrink, shrink_until, shrink_with_progress};
 pub use why::curve;
 pub use without_chance::concrete;
 

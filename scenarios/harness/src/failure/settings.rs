@@ -23,22 +23,20 @@ pub(super) fn in_words(run: &Value) -> Vec<String> {
     words.collect()
 }
 
-/// The runs in which one setting has its default.
-pub(super) fn without_each(run: &Value) -> Vec<Value> {
-    let without = |pointer: &str, name: &str| {
-        let mut run = run.clone();
-        let fields = run.pointer_mut(pointer)?.as_object_mut()?;
-        fields.remove(name);
-        if fields.is_empty() {
-            let (parent, group) = pointer.rsplit_once('/')?;
-            run.pointer_mut(parent)?.as_object_mut()?.remove(group);
-        }
-        Some(run)
-    };
+/// The run in which the setting with this index has its default; `None` after the last one.
+pub(super) fn without(run: &Value, index: usize) -> Option<Value> {
     // The settings of an external program state what it is and what it guarantees.
     let is_external = run["systems"][0]["protocol"] == crate::file::EXTERNAL;
     let removable = stated(run).filter(|((_, group), ..)| !(is_external && *group == "config"));
     // Without its quiet end, a check can fail for another reason.
-    let removable = removable.filter(|(_, name, _)| *name != crate::file::QUIET_END);
-    removable.filter_map(|((pointer, _), name, _)| without(pointer, name)).collect()
+    let mut removable = removable.filter(|(_, name, _)| *name != crate::file::QUIET_END);
+    let ((pointer, _), name, _) = removable.nth(index)?;
+    let mut run = run.clone();
+    let fields = run.pointer_mut(pointer)?.as_object_mut()?;
+    fields.remove(name);
+    if fields.is_empty() {
+        let (parent, group) = pointer.rsplit_once('/')?;
+        run.pointer_mut(parent)?.as_object_mut()?.remove(group);
+    }
+    Some(run)
 }

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use sim_engine::{Duration, ViolationRecord};
 
 use super::nearby::moments;
-use super::{Failure, Shrunk, fewer_nodes, idle, simplify, violation_of};
+use super::{Failure, Shrunk, Size, fewer_nodes, idle, simplify, violation_of};
 use crate::document::Problem;
 use crate::sweep::{Clock, Workers, catch};
 
@@ -25,11 +25,15 @@ const ROUNDS_MAX: u32 = 6;
 /// Reading and checking a run takes about as long as this many events.
 const SETUP_EVENTS: u64 = 500;
 
+/// Gets the size of the smallest failure so far, and the number of runs.
+type Progress = fn(Size, u64);
+
 /// A failure that is being minimized.
 #[derive(Debug)]
 pub(super) struct Shrinker<'c> {
     workers: &'c Workers,
     deadline: Option<Clock>,
+    progress: Progress,
     pub(super) best: Failure,
     pub(super) violation: ViolationRecord,
     needs_mutant: bool,
@@ -56,8 +60,19 @@ pub fn shrink_until(
     workers: &Workers,
     deadline: Option<Clock>,
 ) -> Result<Small, Problem> {
+    shrink_with_progress(failure, workers, deadline, |_, _| {})
+}
+
+/// The same for the command line, which shows how far it has got.
+#[doc(hidden)]
+pub fn shrink_with_progress(
+    failure: &Failure,
+    workers: &Workers,
+    deadline: Option<Clock>,
+    progress: Progress,
+) -> Result<Small, Problem> {
     let before = failure.shrunk.map_or_else(|| failure.size(), |shrunk| shrunk.before);
-    let mut shrinker = Shrinker::new(failure, workers, deadline)?;
+    let mut shrinker = Shrinker { progress, ..Shrinker::new(failure, workers, deadline)? };
     shrinker.minimize()?;
     // With the rounds that follow, the work is about doubled.
     if shrinker.try_other_delays(shrinker.cost / 3 * 2)? {
@@ -97,7 +112,8 @@ impl<'c> Shrinker<'c> {
         });
         let (best, violation) = correct.unwrap_or_else(|| (failure.clone(), violation));
         let needs_mutant = best.needs_mutant();
-        Ok(Self { workers, deadline, best, violation, needs_mutant, runs: 1, cost: 0 })
+        let progress = |_, _| {};
+        Ok(Self { workers, deadline, progress, best, violation, needs_mutant, runs: 1, cost: 0 })
     }
 
     /// Removes and simplifies in turn. The seed stays.
@@ -131,9 +147,11 @@ impl<'c> Shrinker<'c> {
         changes: &[C],
         apply: impl Fn(&Value, &C) -> Value + Sync,
     ) -> Result<Option<usize>, Problem> {
+        // A long run is expensive to copy.
+        let rest = Failure { run: Value::Null, ..self.best.clone() };
         self.try_failures(changes, |best, change| Failure {
             run: apply(&best.run, change),
-            ..best.clone()
+            ..rest.clone()
         })
     }
 
@@ -145,6 +163,7 @@ impl<'c> Shrinker<'c> {
     ) -> Result<Option<usize>, Problem> {
         let n = u64::try_from(changes.len()).unwrap_or(u64::MAX);
         let best = &self.best;
+        (self.progress)(best.size(), self.runs);
         let exemption = self.violation.exemption;
         let test = |n: u64| {
             let change = usize::try_from(n).ok().and_then(|index| changes.get(index));
@@ -189,15 +208,17 @@ impl<'c> Shrinker<'c> {
     /// Removes settings, unless the default allows the violation: that would be another finding.
     fn restore_defaults(&mut self) -> Result<(), Problem> {
         let is_exempt = |it: &Failure| it.ready().is_ok_and(|ready| ready.is_exempt(&it.invariant));
-        loop {
-            let mut runs = super::settings::without_each(&self.best.run);
-            if !is_exempt(&self.best) {
-                runs.retain(|run| !is_exempt(&Failure { run: run.clone(), ..self.best.clone() }));
-            }
-            if !self.try_runs(&runs)? {
-                return Ok(());
+        let mut kept = 0;
+        while !self.must_stop()
+            && let Some(run) = super::settings::without(&self.best.run, kept)
+        {
+            let candidate = Failure { run, ..self.best.clone() };
+            let is_other_finding = is_exempt(&candidate) && !is_exempt(&self.best);
+            if is_other_finding || !self.try_runs(&[candidate.run])? {
+                kept += 1;
             }
         }
+        Ok(())
     }
 
     /// Removes large parts of a list, then smaller ones.

@@ -5,9 +5,9 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use partitura::document::{Problem, suggest};
-use partitura::failure::{Failure, Shrunk, Small, shrink};
+use partitura::failure::{Failure, Shrunk, Size, Small, shrink_with_progress};
 use partitura::file::words::{action, when};
-use partitura::file::{Named, current_name, is_failure_file};
+use partitura::file::{EXTERNAL, Named, current_name, is_failure_file};
 use partitura::run::{Prepared, Run, prepare, run};
 use partitura::sweep::{Clock, Workers, guarded};
 use reports::program::{PROGRAM, as_called};
@@ -50,8 +50,7 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
     };
     let workers = Workers::new(arguments.jobs);
     let Some((found, notes)) = recurring(&found, &workers)? else {
-        let out = format!("`{}` is no longer violated: nothing to shrink\n", found.invariant);
-        return Ok(Answer { out, code: UNMET, ..Answer::default() });
+        return not_recurring(&found);
     };
     let file = arguments.out.clone().unwrap_or_else(|| usual_file(&found, arguments));
     check_file(&file)?;
@@ -61,8 +60,7 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
     let began = Clock::now();
     let mut mishaps = Mishaps::default();
     let workers = interrupt::workers(arguments.jobs);
-    progress::stage("minimizing (Ctrl-C keeps the result so far)");
-    let small = mishaps.keep(guarded(|| shrink(&found, &workers)));
+    let small = mishaps.keep(guarded(|| shrink_with_progress(&found, &workers, None, show_size)));
     if workers.is_interrupted() {
         mishaps.note(interrupt::NOTE);
     }
@@ -93,6 +91,12 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
         }
     };
     Ok(mishaps.report(Answer { out, notes, code: MET, ..Answer::default() }))
+}
+
+fn show_size(Size { steps, operations, .. }: Size, runs: u64) {
+    progress::stage(format!(
+        "run {runs}; steps: {steps}, operations: {operations} (Ctrl-C keeps them)"
+    ));
 }
 
 /// The failure to minimize, if the argument is a failure file.
@@ -155,9 +159,7 @@ fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, Answer>, 
         }
     }
     if !is_limited && !doubts.is_empty() {
-        let out = format!("seed {seed} is undecided, and cannot be minimized:\n");
-        let out = format!("{out}  {}\n", doubts.join("\n  "));
-        return Ok(Err(Answer { out, code: UNDECIDED, ..Answer::default() }));
+        return Ok(Err(undecided_seed(seed, &doubts)));
     }
     let what = arguments.invariant.as_ref();
     let what = what.map_or("any invariant".to_owned(), |name| format!("`{name}`"));
@@ -168,6 +170,26 @@ fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, Answer>, 
     };
     let out = format!("seed {seed} does not violate {what}{result}\n");
     Ok(Err(Answer { out, code, ..Answer::default() }))
+}
+
+/// The answer for a failure whose run has no violation now. With a program, a lag can hide it.
+fn not_recurring(failure: &Failure) -> Result<Answer, Problem> {
+    let ready = failure.ready()?;
+    if ready.prepared.protocol == EXTERNAL {
+        let Run { outcome, mut unmet, .. } = run(&ready.prepared, ready.seed, Recording::Nothing);
+        unmet.retain(|sentence| is_doubt(sentence, &outcome, Some(failure.invariant.as_str())));
+        if !unmet.is_empty() {
+            return Ok(undecided_seed(ready.seed, &unmet));
+        }
+    }
+    let out = format!("`{}` is no longer violated: nothing to shrink\n", failure.invariant);
+    Ok(Answer { out, code: UNMET, ..Answer::default() })
+}
+
+fn undecided_seed(seed: u64, doubts: &[String]) -> Answer {
+    let reasons = doubts.join("\n  ");
+    let out = format!("seed {seed} is undecided, and cannot be minimized:\n  {reasons}\n");
+    Answer { out, code: UNDECIDED, ..Answer::default() }
 }
 
 /// Returns `true` if an unmet expectation names an undecided invariant: `wanted`, or else any.
