@@ -17,11 +17,14 @@ const MILLISECOND = 1e6;
 const EPOCH_MS = 1.7e12;
 const DELAY_MS_MAX = 2 ** 31 - 1;
 const NAME = "partitura-prelude";
+/** After this many readings of the clock without an input, the next one takes a millisecond. */
+const READINGS_MAX = 1000;
 
 /** @typedef {(...args: unknown[]) => void} Callback */
 
 /** Nanoseconds since the start of the run. */
 let now = 0;
+let readingsSinceInput = 0;
 /** @type {number[]} The times of the unanswered sleeps; the earliest is last. */
 const alarms = [];
 /** @type {Map<number, Timer>} The pending timers by id, in the order in which they were set. */
@@ -78,21 +81,47 @@ class Timer {
   [Symbol.toPrimitive]() { return this.id; }
 }
 
-/** Does one thing, so that its promises settle before the next. */
-function step() {
+function nextTimer() {
   /** @type {Timer | undefined} */
   let next;
   for (const timer of timers.values()) {
     if (!next || timer.due < next.due) next = timer;
   }
-  if (next && next.due <= now) {
-    next.fire();
-  } else if (undelivered.length > 0) {
-    input.push(undelivered.shift());
-  } else {
-    if (next) setAlarm(next.due);
-    receive();
+  return next;
+}
+
+/** Fires one timer or delivers one message. Returns `false` if none is due. */
+function runDue() {
+  const next = nextTimer();
+  if (next && next.due <= now) next.fire();
+  else if (undelivered.length > 0) input.push(undelivered.shift());
+  else return false;
+  return true;
+}
+
+/** Does one thing, so that its promises settle before the next. */
+function step() {
+  if (runDue()) return;
+  setAlarm(nextTimer()?.due ?? Infinity);
+  receive();
+}
+
+/** Runs all that is due, even if a loop of `setImmediate` keeps the event loop busy. */
+function catchUp() {
+  if (runDue()) nodeTimers.setImmediate(catchUp);
+}
+
+/** Returns the simulated time. It passes for a program that reads it in a loop. */
+function readTime() {
+  if (++readingsSinceInput > READINGS_MAX && process.stdout.writableLength === 0) {
+    const due = now + MILLISECOND;
+    while (now < due && process.stdout.writableLength === 0) {
+      setAlarm(due);
+      receive();
+    }
+    nodeTimers.setImmediate(catchUp);
   }
+  return now;
 }
 
 /**
@@ -120,6 +149,7 @@ function receive() {
   received = received.subarray(end);
   const comma = line.indexOf(",");
   now = Number(line.slice('{"now":'.length, comma));
+  readingsSinceInput = 0;
   if (line.includes(`"${NAME}"`)) alarms.pop();
   else undelivered.push("{" + line.slice(comma + 1));
 }
@@ -168,7 +198,7 @@ function replaceTimers() {
 function replaceTime() {
   let reading = 0;
   // It never repeats a value: programs make ids from the time, or loop until it changes.
-  const readClock = () => (reading = Math.max(reading + MICROSECOND, now));
+  const readClock = () => (reading = Math.max(reading + MICROSECOND, readTime()));
   Date.now = () => EPOCH_MS + Math.floor(readClock() / MILLISECOND);
   globalThis.Date = new Proxy(Date, {
     apply: () => new Date().toString(),
@@ -181,7 +211,7 @@ function replaceTime() {
     return [Math.floor(elapsed / 1e9), elapsed % 1e9];
   };
   hrtime.bigint = () => BigInt(readClock());
-  Object.assign(process, { hrtime, uptime: () => now / 1e9 });
+  Object.assign(process, { hrtime, uptime: () => readTime() / 1e9 });
 }
 
 /** @param {number} state The seed. */

@@ -20,11 +20,14 @@ const (
 	simName        = `"partitura-prelude"`
 
 	simInputsPerCollection = 128
+	// After this many readings of the clock without an input, the next one takes a millisecond.
+	simReadingsMax = 1000
 )
 
 var (
 	simStart    int64     // The time of day at which the run began.
 	simReading  int64     // The last time of day that the program has read.
+	simReadings int       // How often it has read the clock since the last input.
 	simAlarms   []int64   // The times of the unanswered sleeps; the earliest is last.
 	simReceived []byte    // What has been read from the real stdin, and not yet processed.
 	simInput    []byte    // What the program has yet to read.
@@ -121,6 +124,7 @@ func simReceive() string {
 	simReceived = simReceived[end:]
 	comma := bytealg.IndexByteString(line, ',')
 	faketime = simStart + simNumber(line[len(`{"now":`):comma])
+	simReadings = 0
 	return "{" + line[comma+1:]
 }
 
@@ -142,6 +146,18 @@ func simReadClock() (seconds int64, nanoseconds int32, monotonic int64) {
 		simReading = faketime
 	}
 	return simReading / 1e9, int32(simReading % 1e9), faketime
+}
+
+// SimCountReading lets time pass for a goroutine that reads the clock in a loop.
+func SimCountReading() {
+	// The scheduler reads the clock when a timer fires, and cannot sleep.
+	if !simIsProgram() {
+		return
+	}
+	simReadings++
+	if simReadings > simReadingsMax {
+		timeSleep(simMillisecond)
+	}
 }
 
 // SimReadInput replaces the system call that reads stdin.

@@ -33,6 +33,8 @@ NAME = b'"partitura-prelude"'
 SLEEP = b'{"src":%s,"dest":"sim-clock","body":{"type":"sleep","ms":%d}}\n'
 # After this many waits without an input, each poll takes time. A loop would stop the clock.
 POLLS_MAX = 100
+# After this many readings of the clock without an input, the next one takes a millisecond.
+READINGS_MAX = 1000
 
 real_select = select.select
 
@@ -87,6 +89,14 @@ class Scheduler:
     def __init__(self) -> None:
         self.waiters: list[Waiter] = []
         self.waits_since_input = 0
+        self.readings_since_input = 0
+
+    def read_time(self) -> int:
+        """Returns the simulated time. It passes for a thread that reads it in a loop."""
+        self.readings_since_input += 1
+        if self.readings_since_input > READINGS_MAX:
+            self.wait(lambda: False, MILLISECOND / SECOND)
+        return simulator.now
 
     def wait(self, is_ready: Callable[[], bool], seconds: float | None = None) -> bool:
         """Lets other threads run until the condition holds. Returns `False` at the timeout."""
@@ -109,6 +119,7 @@ class Scheduler:
                     waiter.turn.release()
                     return
             self.waits_since_input = 0
+            self.readings_since_input = 0
             simulator.advance(min(waiter.due for waiter in self.waiters))
 
 
@@ -223,7 +234,8 @@ def replace_time(seed: int) -> None:
     def read_clock() -> int:
         """Never repeats a value: programs make ids from the time, or loop until it changes."""
         nonlocal reading
-        reading = max(reading + MICROSECOND, simulator.now)
+        now = scheduler.read_time()
+        reading = max(reading + MICROSECOND, now)
         return reading
 
     def sleep(seconds: float) -> None:
@@ -239,7 +251,7 @@ def replace_time(seed: int) -> None:
             return cls.now(datetime.timezone.utc).replace(tzinfo=None)
 
     replace(time, time_ns=lambda: start + read_clock(), time=lambda: time.time_ns() / SECOND)
-    replace(time, monotonic_ns=read_clock, monotonic=lambda: simulator.now / SECOND)
+    replace(time, monotonic_ns=read_clock, monotonic=lambda: scheduler.read_time() / SECOND)
     replace(time, perf_counter_ns=time.monotonic_ns, perf_counter=time.monotonic, sleep=sleep)
     replace(threading, _time=time.monotonic)
     replace(queue, time=time.monotonic)

@@ -84,7 +84,9 @@ pub(super) fn text(session: &Session, history: &History, clock: Clock) -> String
     if !session.tally.doubts.is_empty() {
         text += "hint: repeat the run when the machine is less busy, or with a lower rate\n";
     }
-    let is_on_real_time = session.has_own_timer || session.tally.paced_ms >= NOTICEABLE_WAIT_MS;
+    let is_on_real_time = session.has_own_timer
+        || session.tally.paced_ms >= NOTICEABLE_WAIT_MS
+        || !session.tally.doubts.is_empty();
     if is_on_real_time && clock != Clock::Virtual {
         text += "hint: this run used real time; with `node --clock virtual`, programs in Go, \
                  Python and Node.js run faster and repeat\n";

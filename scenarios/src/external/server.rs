@@ -182,7 +182,13 @@ impl Server {
 
     fn await_setup(&mut self, step: &Step<'_, '_>) -> Result<(), String> {
         let limit = std::time::Duration::from_nanos(step.cx.config().init_timeout.as_nanos());
-        if self.process.await_output(limit) { Ok(()) } else { Err(self.silence(step)) }
+        if self.process.await_output(limit) {
+            Ok(())
+        } else if step.cx.config().clock == Clock::Virtual && self.process.is_running() {
+            Err(endless_computation(step))
+        } else {
+            Err(self.silence(step))
+        }
     }
 
     fn write(&mut self, message: &Message) {
@@ -215,6 +221,9 @@ impl Server {
         let lines = output.lines().filter(|line| !line.trim().is_empty());
         let mut messages = lines.map(Message::parse).collect::<Result<Vec<_>, _>>()?;
         self.process.check().inspect_err(|_| self.has_ended = true)?;
+        if step.cx.config().clock == Clock::Virtual && self.process.is_busy() {
+            return Err(endless_computation(step));
+        }
         if self.process.has_children() && !std::mem::replace(&mut self.has_forked, true) {
             step.out.emit(Fact::Forked);
         }
@@ -320,6 +329,15 @@ impl Server {
         self.due.entry(timer).or_default().push(request.reply(body));
         step.out.set_timer(timer, length);
     }
+}
+
+/// Describes a program that keeps the virtual clock from advancing.
+fn endless_computation(step: &Step<'_, '_>) -> String {
+    format!(
+        "ran for {} of real time without waiting, which stops the virtual clock; add a sleep to \
+         its loop, or raise `config.init_timeout` for a long computation",
+        step.cx.config().init_timeout
+    )
 }
 
 fn virtual_time(step: &Step<'_, '_>) -> Option<Instant> {

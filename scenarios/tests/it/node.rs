@@ -224,9 +224,11 @@ fn no_output_replaces_the_program_or_another_run() {
 
 #[test]
 fn failure_during_a_lag_is_undecided() {
-    expect_of_faulty(
-        "impatient -w unique-ids --clock auto --nodes 2 --rate 5 => 3 the simulator lagged",
-    );
+    let folder = faulty();
+    let flags = "-w unique-ids --clock auto --nodes 2 --rate 5 --seed 1 --no-files --save a.json";
+    let words = format!("node {flags} --bin python3 -- faulty.py impatient");
+    expect(&folder, &words, 3, "--clock virtual");
+    expect(&folder, "shrink a.json --seed 1", 3, "is undecided: the simulator lagged");
 }
 
 #[test]
@@ -271,6 +273,19 @@ fn shrink_calls_an_undecided_seed_undecided() {
     let options = "--nodes 1 --no-files --save a.json --rate 0 --seed 1";
     expect(&folder, &format!("{SHORT} {options} -w g-set --bin nodes/gossip.py"), 3, "undecided");
     expect(&folder, "shrink a.json --seed 1", 3, "seed 1 is undecided");
+}
+
+#[test]
+fn shrink_does_not_call_a_failure_gone_if_its_repetition_is_undecided() {
+    const SCRIPT: &str = "test -e started && exec python3 faulty.py refusing
+        touch started
+        exec python3 faulty.py no-zero";
+    let folder = faulty();
+    let flags = "-w broadcast --nodes 1 --rate 20 --seed 1 --no-files --save a.json";
+    let words = format!("{SHORT} {flags} --bin sh -- script");
+    expect(folder.file("script", SCRIPT), &words, 1, "eventual-visibility");
+    fs::remove_file(folder.0.join("started")).unwrap();
+    expect(&folder, "shrink a.json --seed 1", 3, "`eventual-visibility` is undecided");
 }
 
 #[test]

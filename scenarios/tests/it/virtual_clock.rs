@@ -110,3 +110,65 @@ for line in open(0):
     let words = format!("{words} --bin python3 -- ids.py");
     expect(folder().file("ids.py", PROGRAM), &words, 0, "held unique-ids");
 }
+
+/// The program waits in a loop on each of its clocks, and then exits with code 7.
+fn assert_loops_end(file: &str, program: &str, bin: &str) {
+    let words = format!("{NODE} --nodes 1 --no-files --bin {bin} {file}");
+    expect(folder().file(file, program), &words, 1, "exited with code 7");
+}
+
+#[test]
+fn time_passes_in_loops_of_python() {
+    const PROGRAM: &str = "
+import os, time
+for clock in time.monotonic, time.perf_counter, time.time:
+    end = clock() + 0.005
+    while clock() < end:
+        pass
+os._exit(7)
+";
+    assert_loops_end("loops.py", PROGRAM, "python3 --");
+}
+
+#[test]
+fn time_passes_in_loops_of_go() {
+    const PROGRAM: &str = r#"
+package main
+import ("os"; "time")
+func main() {
+    const span = 5 * time.Millisecond
+    for start := time.Now(); time.Since(start) < span; {}
+    for end := time.Now().Add(span); time.Until(end) > 0; {}
+    for end := time.Now().Add(span); time.Now().Before(end); {}
+    os.Exit(7)
+}
+"#;
+    if is_installed("go") {
+        assert_loops_end("loops.go", PROGRAM, "");
+    }
+}
+
+#[test]
+fn time_passes_in_loops_of_node_js() {
+    const PROGRAM: &str = "
+for (const clock of [Date.now, () => performance.now(), () => 1000 * process.uptime()]) {
+  for (const end = clock() + 5; clock() < end; );
+}
+const poll = () => Date.now() && setImmediate(poll);
+poll();
+setTimeout(() => process.exit(7), 5);
+";
+    if is_installed("node") {
+        assert_loops_end("loops.cjs", PROGRAM, "node --");
+    }
+}
+
+/// The loop begins before or after the first output. A slow start has the same result.
+#[test]
+fn endless_loop_ends_the_run() {
+    let node = NODE.replace("120s", "500ms");
+    let words = format!("{node} --nodes 1 --no-files --bin python3 -- loop.py");
+    for program in ["while True: pass", "import time\ntime.sleep(0.001)\nwhile True: pass"] {
+        expect(folder().file("loop.py", program), &words, 1, "stops the virtual clock");
+    }
+}

@@ -22,6 +22,8 @@ struct Edit {
     new: &'static str,
 }
 
+const COUNT_READING: &str = "$0 prelude.SimCountReading();";
+
 const EDITS: &[Edit] = &[
     // The monitor thread switches between goroutines after some real time.
     Edit { file: "runtime/proc.go", old: "newm(sysmon, nil, -1)", new: "" },
@@ -35,6 +37,11 @@ const EDITS: &[Edit] = &[
         old: "faketime / 1e9, int32(faketime % 1e9), faketime",
         new: "simReadClock()",
     },
+    // A loop that reads the clock would otherwise never see it advance.
+    Edit { file: "time/time.go", old: "\npackage time", new: "$0; import prelude \"runtime\"" },
+    Edit { file: "time/time.go", old: "func Now() Time {", new: COUNT_READING },
+    Edit { file: "time/time.go", old: "func Since(t Time) Duration {", new: COUNT_READING },
+    Edit { file: "time/time.go", old: "func Until(t Time) Duration {", new: COUNT_READING },
     Edit {
         file: "syscall/syscall_unix.go",
         old: "func Read(fd int, p []byte) (n int, err error) {",

@@ -186,6 +186,11 @@ impl Process {
         self.activity == Activity::Running
     }
 
+    /// Returns `true` if a thread of the program is running now.
+    pub(super) fn is_running(&mut self) -> bool {
+        self.threads.activity() == Activity::Running
+    }
+
     /// Returns `true` unless only input can wake the program.
     pub(super) fn may_wake(&self) -> bool {
         self.activity != Activity::Blocked
