@@ -17,9 +17,16 @@ pub trait Compiled: Protocol {
     }
 }
 
-/// Compiles the engine for the protocols of a folder.
+/// Compiles the engine for the protocols of a folder. With `copyable`, `explore` can copy their
+/// runs, provided that each invariant implements `duplicate`.
 macro_rules! compile {
-    ($($protocol:ty),+) => {
+    (copyable $($protocol:ty),+) => {
+        $crate::compiled::compile!(@branch $($protocol),+);
+    };
+    ($($protocol:ident),+) => {
+        $crate::compiled::compile!(@single_branch $($protocol),+);
+    };
+    (@$branch:ident $($protocol:ty),+) => {
         $(impl $crate::compiled::Compiled for $protocol {
             #[inline(never)]
             fn execute(
@@ -31,7 +38,7 @@ macro_rules! compile {
 
             #[inline(never)]
             fn branch(spec: sim_engine::Spec<Self::Node>) -> Box<dyn sim_engine::Branch> {
-                sim_engine::Simulation::branch(spec)
+                sim_engine::Simulation::$branch(spec)
             }
         })+
     };

@@ -37,7 +37,6 @@ pub mod redis;
 pub mod registry;
 pub mod sharding;
 mod term;
-mod vec_map;
 pub mod vrrp;
 pub mod zab;
 mod znodes;

@@ -45,11 +45,15 @@ mod scenario;
 mod testing;
 mod time;
 mod trace;
+#[doc(hidden)]
+pub mod vec_map;
 
 pub use conditions::{Delay, DiskSpec, Link};
 #[doc(hidden)]
 pub use deprecated::*;
 pub use engine::Simulation;
+#[doc(hidden)]
+pub use vec_map::VecMap;
 // These serve the search of the crate `partitura`, and can change in any release.
 #[doc(hidden)]
 pub use engine::{Branch, BranchEnd};

@@ -2,8 +2,7 @@
 //! once.
 
 use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
-use std::hash::Hash;
+use std::hash::{Hash, Hasher};
 
 use sim_engine::{DigestHasher, Key, Operation, Reply};
 
@@ -179,36 +178,66 @@ impl Store {
 /// The last command of each session, with its result.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Sessions {
-    last: BTreeMap<u64, (u64, Answer)>,
+    /// Sorted by session.
+    last: Vec<LastCommand>,
     state: StateDigest,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct LastCommand {
+    session: u64,
+    seq: u64,
+    answer: Answer,
+    /// The digest of the other fields, kept for its removal from that of the state.
+    digest: u64,
+}
+
+impl Hash for LastCommand {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.session, self.seq, &self.answer).hash(state);
+    }
 }
 
 impl Sessions {
     /// Returns the stored result of a command that was already applied.
+    #[inline]
     pub fn answered(&self, session: u64, seq: u64) -> Option<&Answer> {
-        let (last, answer) = self.last.get(&session)?;
-        (seq <= *last).then_some(answer)
+        let last = &self.last[self.position(session).ok()?];
+        (seq <= last.seq).then_some(&last.answer)
     }
 
     /// Stores the result of the last command of a session.
+    #[inline]
     pub fn record(&mut self, session: u64, seq: u64, answer: Answer) -> &Answer {
-        self.state.add((Kind::Session, session, seq, &answer));
-        let (_, answer) = match self.last.entry(session) {
-            Entry::Vacant(entry) => entry.insert((seq, answer)),
-            Entry::Occupied(mut entry) => {
-                let (seq, answer) = entry.insert((seq, answer));
-                self.state.remove((Kind::Session, session, seq, answer));
-                entry.into_mut()
+        let digest = StateDigest::of((Kind::Session, session, seq, &answer));
+        self.state.0 = self.state.0.wrapping_add(digest);
+        let command = LastCommand { session, seq, answer, digest };
+        match self.position(session) {
+            Ok(position) => {
+                let last = &mut self.last[position];
+                self.state.0 = self.state.0.wrapping_sub(last.digest);
+                *last = command;
+                &last.answer
             }
-        };
-        answer
+            Err(position) => {
+                self.last.insert(position, command);
+                &self.last[position].answer
+            }
+        }
     }
 
     /// Removes a session that has expired.
     pub fn expire(&mut self, session: u64) {
-        if let Some((seq, answer)) = self.last.remove(&session) {
-            self.state.remove((Kind::Session, session, seq, answer));
+        if let Ok(position) = self.position(session) {
+            let last = self.last.remove(position);
+            self.state.0 = self.state.0.wrapping_sub(last.digest);
         }
+    }
+
+    /// The position of a session, or that at which to insert it.
+    #[inline]
+    fn position(&self, session: u64) -> Result<usize, usize> {
+        self.last.binary_search_by_key(&session, |last| last.session)
     }
 }
 
@@ -228,6 +257,7 @@ impl Machine {
     }
 
     /// Returns the stored result of a command that was already applied. Session 0 has no retries.
+    #[inline]
     pub fn answered(&self, request: &Request) -> Option<&Answer> {
         let is_retry = request.session != 0;
         if is_retry { self.sessions.answered(request.session, request.seq) } else { None }
@@ -246,8 +276,7 @@ impl Machine {
         let lists = lists.iter().map(|(key, list)| Record::List(*key, list.clone()));
         let locks = locks.iter().map(|(lock, owner)| Record::Lock(*lock, *owner));
         let sessions = self.sessions.last.iter();
-        let sessions =
-            sessions.map(|(id, (seq, answer))| Record::Session(*id, *seq, answer.clone()));
+        let sessions = sessions.map(|it| Record::Session(it.session, it.seq, it.answer.clone()));
         registers.chain(lists).chain(locks).chain(sessions).collect()
     }
 

@@ -273,7 +273,7 @@ const ROLES: &[&str] = &[
     "pre-aborted",
 ];
 
-crate::compiled::compile!(TwoPhaseCommit, ThreePhaseCommit);
+crate::compiled::compile!(copyable TwoPhaseCommit, ThreePhaseCommit);
 
 impl Protocol for TwoPhaseCommit {
     type Node = CommitNode;

@@ -1,6 +1,6 @@
 //! The termination rules: how to end a transaction by the states of the nodes that reply.
 
-use sim_engine::NodeId;
+use sim_engine::{NodeId, VecMap};
 
 use super::Cx;
 use super::config::{Config, Phases, Variant};
@@ -8,7 +8,6 @@ use super::message::State;
 use super::mutants::DISJOINT_QUORUMS;
 use crate::atomic_commit::facts::Reason;
 use crate::atomic_commit::state::{Decision, Plan};
-use crate::vec_map::VecMap;
 
 /// A round of inquiries and the replies so far.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

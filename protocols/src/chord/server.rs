@@ -2,6 +2,7 @@
 
 use sim_engine::{
     Effects, Event, Instant, Meaning, Never, Node, NodeView, RoleClass, Row, Standing, StepContext,
+    VecMap,
 };
 
 use super::config::{Admin, ChordConfig, Role};
@@ -9,7 +10,6 @@ use super::message::{Alarm, Fact, Lookup, Message, Purpose};
 use super::mutants::{FORGET_LOOKUP, JUMP_BEYOND, NO_REJOIN, NO_RETRY};
 use super::state::{CONTACT, Peer, Ring};
 use crate::kit::to_u64;
-use crate::vec_map::VecMap;
 
 type Cx<'a> = StepContext<'a, Server>;
 type Out = Effects<Server>;

@@ -2,7 +2,7 @@
 
 use sim_engine::{
     Delivery, DiskSpec, EventId, Invariant, InvariantInfo, Link, Look, Meaning, Moment, NodeId,
-    NodeList, Protocol, Reads, Recovery, Violation,
+    NodeList, Protocol, Reads, Recovery, VecMap, Violation,
 };
 
 use super::ConsulNode;
@@ -24,7 +24,6 @@ use crate::registry::{
     self, Consistency, DEAD_INSTANCES_REMOVED, LIVE_INSTANCES_LISTED, Registry, RegistryRole,
     SERVER,
 };
-use crate::vec_map::VecMap;
 
 const CATALOG_LINEARIZABLE: InvariantInfo = safety(
     "catalog-linearizable",

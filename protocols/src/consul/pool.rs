@@ -3,11 +3,10 @@
 //! A call has no timeout. It fails only with its connection: if that is refused or closed, or if
 //! the server does not answer a keep-alive of yamux.
 
-use sim_engine::{Data, Duration, LinkId, NodeId};
+use sim_engine::{Data, Duration, LinkId, NodeId, VecMap};
 
 use super::message::{Alarm, Message, Return, Rpc, Timer};
 use super::{Cx, Event, Out};
-use crate::vec_map::VecMap;
 
 /// Each open call has a `C`, which says what waits for it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -1,10 +1,9 @@
 //! The invariants of the protocol.
 
-use sim_engine::{EventId, InvariantInfo, InvariantKind, Look, NodeId, Violation};
+use sim_engine::{EventId, InvariantInfo, InvariantKind, Look, NodeId, VecMap, Violation};
 
 use super::{EchoNode, Fact};
 use crate::kit::{Checked, FactInvariant};
-use crate::vec_map::VecMap;
 
 /// The reply numbers of a server increase, so that no number is used twice.
 #[derive(Debug, Default)]

@@ -2,12 +2,11 @@
 
 use std::fmt;
 
-use sim_engine::{Cell, Durable, Key, Never, NodeId};
+use sim_engine::{Cell, Durable, Key, Never, NodeId, VecMap};
 
 use super::routing::ShardId;
 use super::state::{AllocationId, ClusterState, Shard};
 use crate::kit::to_u64;
-use crate::vec_map::VecMap;
 
 /// A document: its id and one number, by which searches sort.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

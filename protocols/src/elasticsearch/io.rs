@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use sim_engine::{Durable, Instant, LinkId, Mutant, NodeId, Ticket};
+use sim_engine::{Durable, Instant, LinkId, Mutant, NodeId, Ticket, VecMap};
 
 use super::config::ElasticsearchConfig;
 use super::disk::{Change, Disk};
@@ -12,7 +12,6 @@ use super::roles::{Nodes, is_eligible};
 use super::server::Server;
 use super::state::Applied;
 use crate::kit::{Cx, Out};
-use crate::vec_map::VecMap;
 
 /// The links that a node has dialed. A request and its reply use the link of the requester, so that
 /// the end of that link fails all its open requests. Requests have no timeouts of their own.

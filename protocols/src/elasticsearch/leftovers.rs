@@ -1,6 +1,6 @@
 //! A node deletes the copies that others have replaced (`IndicesStore`).
 
-use sim_engine::NodeId;
+use sim_engine::{NodeId, VecMap};
 
 use super::disk::{Change, StoreChange};
 use super::facts::Fact;
@@ -8,7 +8,6 @@ use super::io::Io;
 use super::message::Message;
 use super::routing::ShardId;
 use super::state::ClusterState;
-use crate::vec_map::VecMap;
 
 /// The copies on the disk for which the applied state has no use.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

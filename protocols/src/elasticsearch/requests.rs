@@ -1,8 +1,6 @@
 //! The coordinating node routes writes to the primary, and reads to any started copy.
 
-use std::collections::BTreeMap;
-
-use sim_engine::{Duration, Instant, Key, Meaning, NodeId, Operation, Reply};
+use sim_engine::{Duration, Instant, Key, Meaning, NodeId, Operation, Reply, VecMap};
 
 use super::config::{ElasticsearchConfig, NoMasterBlock};
 use super::disk::Document;
@@ -24,8 +22,8 @@ struct RequestKey {
 /// The open reads and writes of clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Requests {
-    writes: BTreeMap<RequestKey, Write>,
-    reads: BTreeMap<RequestKey, Read>,
+    writes: VecMap<RequestKey, Write>,
+    reads: VecMap<RequestKey, Read>,
     /// Selects the copy for the next read.
     turn: u64,
     /// When the timer of waiting writes expires.

@@ -1,11 +1,10 @@
 //! The cluster state, which the master publishes.
 
-use sim_engine::{Health, NodeId};
+use sim_engine::{Health, NodeId, VecMap};
 
 use super::config::ElasticsearchConfig;
 use super::roles::{Nodes, data_nodes, eligible_nodes, founders};
 use super::routing::ShardId;
-use crate::vec_map::VecMap;
 
 /// The incarnation of a member that is down from the start. It must join like a restarted node.
 const EARLIER_PROCESS: u32 = u32::MAX;

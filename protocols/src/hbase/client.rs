@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Duration, Ending, LinkId, NodeId, Wait};
+use sim_engine::{Duration, Ending, LinkId, NodeId, VecMap, Wait};
 
 use super::facts::Fact;
 use super::message::Message;
@@ -16,7 +16,6 @@ use crate::kit::{
     Answer, ClientOptions, ClientTimers, Next, Pending, Response, Router, by_setting,
     wait_for_connection, wait_for_reply, wait_to_retry,
 };
-use crate::vec_map::VecMap;
 use crate::zab;
 use crate::znodes::{News, Znodes, addressee};
 

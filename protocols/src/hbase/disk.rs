@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use sim_engine::{Durable, Never, NodeId, Payload};
+use sim_engine::{Durable, Never, NodeId, Payload, VecMap};
 
 use super::message::{Call, Invocation};
 use super::state::{Contents, Edit, Region, ServerName};
-use crate::vec_map::VecMap;
 use crate::zab;
 
 /// The WAL directory of a server.

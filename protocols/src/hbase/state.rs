@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use sim_engine::{Detail, Key, NodeId};
+use sim_engine::{Detail, Key, NodeId, VecMap};
 
 use super::config::HbaseConfig;
 use crate::kit::ToDetail;
-use crate::vec_map::VecMap;
 use crate::zab::Path;
 
 /// A range of rows with its own files.

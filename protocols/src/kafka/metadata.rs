@@ -1,12 +1,11 @@
 //! What the controller decides, and its form in the stores of Raft and ZooKeeper, whose values are
 //! numbers.
 
-use sim_engine::{Key, NodeId};
+use sim_engine::{Key, NodeId, VecMap};
 
 use super::config::REPLICAS_MAX;
 use super::topic::{Partition, Topic};
 use crate::kit::message_bytes;
-use crate::vec_map::VecMap;
 
 const EPOCH_BITS: u32 = 19;
 const REPLICA_BITS: u32 = 4;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use sim_engine::{
     Effects, Event, Key, LedShards, Meaning, Never, Node, NodeId, NodeList, NodeView, RoleClass,
-    Row, Standing, StepContext, Ticket, Tone, Wait, embed,
+    Row, Standing, StepContext, Ticket, Tone, VecMap, Wait, embed,
 };
 
 use super::admin::Admin;
@@ -24,7 +24,6 @@ use crate::kit::{Answer, ClientOptions, ClientTimes, Only, Service, TRANSFER};
 use crate::raft;
 use crate::raft::facts::Upkeep;
 use crate::raft::{RaftNode, RaftRole};
-use crate::vec_map::VecMap;
 
 /// A server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -68,7 +68,7 @@ pub type QuorumNode = ServiceNode<Replica>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Quorum;
 
-crate::compiled::compile!(Quorum);
+crate::compiled::compile!(copyable Quorum);
 
 impl Protocol for Quorum {
     type Node = QuorumNode;

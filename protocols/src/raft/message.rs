@@ -4,7 +4,7 @@ use std::fmt;
 
 use sim_engine::{Meaning, Operation, Payload, Topics};
 
-use super::topics::{ANSWERS, REQUESTS, TERMS, VOTES};
+use super::topics::{ANSWERS, REQUESTS, TERMS, VOTE_REPLIES, VOTES};
 use crate::kit::{self, Answer, ClientMessage, Request, Response, message_bytes};
 use crate::raft::state::{self, Chunk, ChunkReply, Entry};
 
@@ -17,7 +17,7 @@ pub enum Message {
     #[message(epoch = it.term, topics = VOTES.and(TERMS))]
     RequestVote(VoteRequest),
     /// The reply.
-    #[message(epoch = it.term, topics = VOTES.and(TERMS))]
+    #[message(epoch = it.term, topics = VOTES.and(TERMS).and(VOTE_REPLIES))]
     #[message(label = if it.granted { "vote" } else { "no vote" })]
     #[message(means = it.granted.then_some(Meaning::Vote))]
     RequestVoteReply(VoteReply),
@@ -25,7 +25,8 @@ pub enum Message {
     #[message(epoch = it.term)]
     PreVote(VoteRequest),
     /// The reply.
-    #[message(epoch = it.term, label = if it.granted { "pre-vote" } else { "refused" })]
+    #[message(epoch = it.term, topics = VOTE_REPLIES)]
+    #[message(label = if it.granted { "pre-vote" } else { "refused" })]
     PreVoteReply(VoteReply),
     /// A leader replicates entries, or sends a heartbeat.
     #[message(epoch = it.term, topics = TERMS, label = it, routine = it.entries.is_empty())]

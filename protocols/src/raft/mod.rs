@@ -177,7 +177,7 @@ impl Service for Server {
     }
 }
 
-crate::compiled::compile!(Raft);
+crate::compiled::compile!(copyable Raft);
 
 impl Protocol for Raft {
     type Node = RaftNode;

@@ -18,3 +18,5 @@ pub(super) const MEMBERS: Topics = Topics::one(5);
 pub(super) const TERMS: Topics = Topics::one(6);
 /// Replies of followers to the leader.
 pub(super) const ANSWERS: Topics = Topics::one(7);
+/// Replies to RequestVote and PreVote.
+pub(super) const VOTE_REPLIES: Topics = Topics::one(8);

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use sim_engine::{Key, Meaning, NodeId};
+use sim_engine::{Key, Meaning, NodeId, Topics};
 
 use super::state::cluster::{Claim, ClusterCommand, HEADER_BYTES, Header, Packet};
 use super::state::{Command, Entry, Hello, Item, Position, Query, Rdb, ReplicationId, Reply};
@@ -12,12 +12,52 @@ use crate::kit;
 /// The longest part of a command that arrives at once.
 pub(super) const PART: u32 = 16_384;
 
+/// The hello messages that a Sentinel publishes.
+pub(super) const HELLOS: Topics = Topics::one(0);
+/// Transactions, such as the one with a Sentinel's `REPLICAOF`.
+pub(super) const TRANSACTIONS: Topics = Topics::one(1);
+/// The answers of Sentinels about a master, and the votes in a cluster.
+pub(super) const VOTES: Topics = Topics::one(2);
+/// The replies that can confirm a write.
+pub(super) const CONFIRMATIONS: Topics = Topics::one(3);
+/// The pings on the cluster bus.
+pub(super) const BUS_PINGS: Topics = Topics::one(4);
+/// The replies to those.
+pub(super) const BUS_PONGS: Topics = Topics::one(5);
+/// The requests for [`VOTES`].
+pub(super) const VOTE_REQUESTS: Topics = Topics::one(6);
+/// The replies to `INFO`.
+pub(super) const INFOS: Topics = Topics::one(7);
+/// Single commands of the replication stream.
+pub(super) const STREAM: Topics = Topics::one(8);
+/// What a master and a replica exchange beside the stream and the handshake.
+pub(super) const REPLICATION: Topics = Topics::one(9);
+/// The hello messages that a server sends to its subscribers.
+const RELAYED_HELLOS: Topics = Topics::one(10);
+/// The replies to `PUBLISH`.
+const RECEIPTS: Topics = Topics::one(11);
+const PONGS: Topics = Topics::one(12);
+const OTHER_COMMANDS: Topics = Topics::one(13);
+const OTHER_REPLIES: Topics = Topics::one(14);
+
+/// All hello messages, published or relayed.
+pub(super) const ALL_HELLOS: Topics = HELLOS.and(RELAYED_HELLOS);
+/// All commands except `PING`, `INFO`, `PUBLISH` and requests for votes.
+pub(super) const COMMANDS: Topics = TRANSACTIONS.and(OTHER_COMMANDS);
+/// The replies that such a command can get.
+pub(super) const RESULTS: Topics = CONFIRMATIONS.and(OTHER_REPLIES);
+/// The replies that `PING` can get.
+pub(super) const PING_REPLIES: Topics = PONGS.and(OTHER_REPLIES);
+/// The replies to all commands.
+pub(super) const ALL_REPLIES: Topics = RESULTS.and(PONGS).and(INFOS).and(RECEIPTS).and(VOTES);
+
 /// A message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, kit::Message)]
+#[message(topics = Topics::OTHER)]
 pub enum Message {
     /// A command of a client.
     #[message(label = "{command}", bytes = 64, routine = is_routine(command))]
-    #[message(means = suspicion(command))]
+    #[message(means = suspicion(command), topics = command_topics(command))]
     Command {
         /// The number of the command on its connection.
         number: u64,
@@ -26,7 +66,7 @@ pub enum Message {
     },
     /// The reply to a command.
     #[message(label = "{reply}", routine = is_routine_reply(reply))]
-    #[message(means = vote(reply))]
+    #[message(means = vote(reply), topics = reply_topics(reply))]
     Reply {
         /// The number of the command.
         number: u64,
@@ -46,7 +86,7 @@ pub enum Message {
     #[message(label = "OK", bytes = 10)]
     Ok,
     /// A replica requests the stream after a position; `None` requests a snapshot.
-    #[message(label = Asked(next), bytes = 74)]
+    #[message(label = Asked(next), bytes = 74, topics = REPLICATION)]
     Psync {
         /// The history, and the offset of the next byte.
         next: Option<Position>,
@@ -64,38 +104,40 @@ pub enum Message {
     TryLater,
     /// A snapshot.
     #[message(label = "RDB", bytes = u32::try_from(it.keyspace.bytes()).unwrap_or(u32::MAX))]
+    #[message(topics = REPLICATION)]
     Rdb(Rdb),
     /// A part of the next command of the replication stream.
     #[message(label = "{it} bytes", bytes = *it)]
     Part(u32),
     /// The next command of the replication stream, or its last part.
     #[message(label = "{it}", bytes = last_part(it), routine = matches!(it, Entry::Ping))]
+    #[message(topics = STREAM)]
     Stream(Entry),
     /// Several commands of the replication stream, from the backlog.
     #[message(label = "backlog", bytes = it.iter().map(size).fold(0, u32::saturating_add))]
     Backlog(Vec<Entry>),
     /// A message on the channel `__sentinel__:hello`, for a subscriber.
-    #[message(label = "hello", bytes = 190, routine)]
+    #[message(label = "hello", bytes = 190, topics = RELAYED_HELLOS, routine)]
     Hello(Arc<Hello>),
     /// The event `+switch-master` of a Sentinel, for a subscriber.
     #[message(label = "+switch-master", bytes = 120)]
     SwitchMaster(NodeId),
     /// An empty line: the snapshot is not ready yet.
-    #[message(label = "newline", bytes = 1, routine)]
+    #[message(label = "newline", bytes = 1, topics = REPLICATION, routine)]
     Newline,
     /// A replica has executed the stream up to this offset.
     #[message(label = "ACK {it}", bytes = 40, routine)]
-    #[message(means = Meaning::Acknowledgment)]
+    #[message(means = Meaning::Acknowledgment, topics = REPLICATION)]
     Ack(u64),
     /// A ping on the cluster bus.
     #[message(
-        label = it.label("PING"), bytes = it.bytes(),
+        label = it.label("PING"), bytes = it.bytes(), topics = BUS_PINGS,
         routine = it.gossip.failing.is_empty()
     )]
     BusPing(Box<Packet>),
     /// The reply to a ping or a `MEET`.
     #[message(
-        label = it.label("PONG"), bytes = it.bytes(),
+        label = it.label("PONG"), bytes = it.bytes(), topics = BUS_PONGS,
         routine = it.gossip.failing.is_empty()
     )]
     BusPong(Box<Packet>),
@@ -117,15 +159,16 @@ pub enum Message {
     Fail(NodeId),
     /// A replica requests votes.
     #[message(label = "AUTH_REQUEST", bytes = HEADER_BYTES, epoch = u64::from(it.current_epoch))]
+    #[message(topics = VOTE_REQUESTS)]
     AuthRequest(Box<Header>),
     /// A vote in this epoch.
-    #[message(label = "AUTH_ACK", bytes = HEADER_BYTES, epoch = u64::from(*it))]
+    #[message(label = "AUTH_ACK", bytes = HEADER_BYTES, epoch = u64::from(*it), topics = VOTES)]
     AuthAck(u32),
     /// A newer claim than that of the receiver.
     #[message(label = "UPDATE", bytes = HEADER_BYTES + 2096, epoch = u64::from(it.epoch))]
     Update(Claim),
     /// A replica begins a manual failover.
-    #[message(label = "MFSTART", bytes = HEADER_BYTES)]
+    #[message(label = "MFSTART", bytes = HEADER_BYTES, topics = REPLICATION)]
     MfStart,
     /// The server cannot synchronize replicas while it loads its data.
     #[message(label = "LOADING")]
@@ -155,6 +198,27 @@ fn suspicion(command: &Command) -> Option<Meaning> {
         return None;
     };
     Some(Meaning::Suspects { peer: *master })
+}
+
+const fn command_topics(command: &Command) -> Topics {
+    match command {
+        Command::Publish(_) => HELLOS,
+        Command::Transaction(_) => TRANSACTIONS,
+        Command::Sentinel(Query::IsMasterDown { .. }) => VOTE_REQUESTS,
+        Command::Ping | Command::Info => Topics::OTHER,
+        _ => OTHER_COMMANDS,
+    }
+}
+
+const fn reply_topics(reply: &Reply) -> Topics {
+    match reply {
+        Reply::MasterDown { .. } => VOTES,
+        Reply::Ok | Reply::Number(_) => CONFIRMATIONS,
+        Reply::Pong => PONGS,
+        Reply::Info(_) => INFOS,
+        Reply::Receivers(_) => RECEIPTS,
+        _ => OTHER_REPLIES,
+    }
 }
 
 const fn is_routine(command: &Command) -> bool {

@@ -88,7 +88,7 @@ use std::sync::Arc;
 use sim_engine::{
     ClientCommand, DiskSpec, Duration, Invariant, InvariantInfo, Key, LedShards, Lexicon, Link,
     Meaning, MutantInfo, NodeList, NodeView, Operation, OperationRecord, Protocol, Recorded,
-    Recovery, SetupError, Standing,
+    Recovery, Row, SetupError, Standing,
 };
 
 use self::own_config::Extremes;
@@ -192,6 +192,11 @@ impl Service for Instance {
             Self::Sentinel(sentinel) => sentinel.view(),
             Self::Member(member) => member.view(),
         }
+    }
+
+    fn variables(&self, _: &NodeList<Self::Role>) -> Vec<Row> {
+        let Self::Member(member) = self else { return Vec::new() };
+        member.values_row().into_iter().collect()
     }
 
     fn meanings(&self) -> Vec<Meaning> {

@@ -12,13 +12,16 @@ use super::{Cx, Instance, RedisNode};
 impl RedisConfig {
     /// The settings with which a node starts first; `None` if they are those of the system.
     fn of_role(&self, role: &RedisRole) -> Option<Self> {
-        let mut base = *self;
-        if let RedisRole::Server(server) = role
-            && server.replica_priority != Self::default().replica_priority
-        {
-            base.replica_priority = server.replica_priority;
-        }
+        let priority = match role {
+            RedisRole::Server(server) => Some(server.replica_priority),
+            RedisRole::Sentinel(_) | RedisRole::Client(_) => None,
+        };
+        let priority = priority.filter(|it| *it != Self::default().replica_priority);
         let own = role.overrides().filter(|own| !own.0.is_empty());
+        if priority.is_none() && own.is_none() {
+            return None;
+        }
+        let base = Self { replica_priority: priority.unwrap_or(self.replica_priority), ..*self };
         Some(own.and_then(|own| own.apply(&base).ok()).unwrap_or(base)).filter(|own| own != self)
     }
 

@@ -5,13 +5,12 @@ use std::marker::PhantomData;
 
 use sim_engine::{
     DiskSpec, Duration, End, Ending, Instant, Invariant, InvariantInfo, Link, Look, Moment, NodeId,
-    NodeList, OperationRecord, Reads, Recovery, Reply, Violation,
+    NodeList, OperationRecord, Reads, Recovery, Reply, VecMap, Violation,
 };
 
 use super::roles::{RegistryRole, instances, servers};
 use crate::kit::time_bounds::Replies;
 use crate::kit::{RecoveryWatch, Service, ServiceNode, liveness, reply_limit, unsettled};
-use crate::vec_map::VecMap;
 
 pub(crate) const LIVE_INSTANCES_LISTED: InvariantInfo = liveness(
     "live-instances-listed",

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Event, NodeId};
+use sim_engine::{Event, NodeId, VecMap};
 
 use super::admin::Admin;
 use super::facts::Fact;
@@ -12,7 +12,6 @@ use super::node::{Cx, Host, Out};
 use super::roles::{Role, first_members};
 use super::state::{Change, Disk, Map, Plan, Stage};
 use crate::kit::{EventOf, to_u64};
-use crate::vec_map::VecMap;
 
 /// The coordinator.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

@@ -21,11 +21,17 @@ impl<N: Node> Simulation<N> {
         }
         let why = format!("{} {}", self.node_list.name(id), message());
         let event = self.next_id();
-        self.record(event, id, Some(step), |_| EventKind::Violated {
-            invariant: InvariantResult::ASSERTIONS,
-            why: why.clone(),
-            witness: vec![step],
-        });
+        record!(
+            self,
+            event,
+            id,
+            Some(step),
+            EventKind::Violated {
+                invariant: InvariantResult::ASSERTIONS,
+                why: why.clone(),
+                witness: vec![step],
+            }
+        );
         let record = ViolationRecord {
             at: self.now,
             event: step,

@@ -36,6 +36,12 @@ impl<N: Node> Simulation<N> {
         Box::new(Self::new(spec))
     }
 
+    /// The same for a protocol whose invariants cannot be copied. It compiles no code for copies.
+    #[doc(hidden)]
+    pub fn single_branch(spec: Spec<N>) -> Box<dyn Branch> {
+        Box::new(Single(Box::new(Self::new(spec))))
+    }
+
     /// Runs up to and including `at`, then replaces all random streams by those of `seed`.
     /// Messages in flight and running timers keep their times. The outcome has the new seed.
     pub fn reseed_after(&mut self, at: Instant, seed: u64) {
@@ -60,6 +66,23 @@ impl<N: Node> Simulation<N> {
         if self.stopped == Stopped::Time {
             self.stopped = Stopped::Quiet;
         }
+    }
+}
+
+/// A run that is never copied.
+struct Single<N: Node>(Box<Simulation<N>>);
+
+impl<N: Node> Branch for Single<N> {
+    fn advance_to(&mut self, at: Instant) {
+        self.0.advance_to(at);
+    }
+
+    fn fork(&self, _: Interception, _: bool) -> Option<Box<dyn Branch>> {
+        None
+    }
+
+    fn end(self: Box<Self>) -> BranchEnd {
+        self.0.end()
     }
 }
 

@@ -69,7 +69,7 @@ impl<N: Node> Simulation<N> {
             invoked: event,
             ended: None,
         });
-        self.record(event, client, None, |_| EventKind::Invoked { op, operation });
+        record!(self, event, client, None, EventKind::Invoked { op, operation });
         self.step(client, Event::Command { op, command }, event);
     }
 
@@ -92,7 +92,7 @@ impl<N: Node> Simulation<N> {
             return;
         };
         record.ended = Some(Ended { at, event, ending: ending.clone() });
-        self.record(event, client, Some(cause), |_| EventKind::Finished { op, ending });
+        record!(self, event, client, Some(cause), EventKind::Finished { op, ending });
         let operations = &mut self.hosts[client.index()].operations;
         if operations.open == Some(op) {
             operations.open = None;

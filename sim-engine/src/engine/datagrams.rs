@@ -47,7 +47,7 @@ impl<N: Node> Simulation<N> {
         let routine = message.is_routine();
         let sent =
             EventKind::Sent { to, kind, label, epoch, routine, bytes: message.bytes(), link };
-        self.record(event, from, Some(cause), |_| sent);
+        record!(self, event, from, Some(cause), sent);
         if self.sink.is_full() {
             self.sink.declare(event, message.meanings());
             self.sink.internals.add_message(event, message, routine);
@@ -81,7 +81,7 @@ impl<N: Node> Simulation<N> {
             }
             Fate::Held => {
                 let event = self.next_id();
-                self.record(event, from, Some(id), |_| EventKind::Held { message: id, to });
+                record!(self, event, from, Some(id), EventKind::Held { message: id, to });
                 match self.mail.put(envelope) {
                     Some(index) => self.hold_message(index),
                     None => self.stop_at_mail_limit(),
@@ -96,7 +96,7 @@ impl<N: Node> Simulation<N> {
         let copy = self.next_id();
         self.messages.sent += 1;
         self.digest.word(code::COPY);
-        self.record(copy, from, Some(message), |_| EventKind::Duplicated { message });
+        record!(self, copy, from, Some(message), EventKind::Duplicated { message });
         copy
     }
 
@@ -144,7 +144,7 @@ impl<N: Node> Simulation<N> {
 
     /// Releases a held message: sends it, or drops it.
     pub(super) fn release_message(&mut self, index: u32, drop: bool) {
-        if self.release_on_link(index, drop) {
+        if Self::HAS_LINKS && self.release_on_link(index, drop) {
             return;
         }
         let Some((from, to, id)) = self.mail.peek(index) else { return };
@@ -173,7 +173,7 @@ impl<N: Node> Simulation<N> {
         }
         self.digest.word(code::DROP);
         self.digest.word(message.0);
-        self.record(event, from, Some(message), |_| EventKind::Dropped { message, to, why });
+        record!(self, event, from, Some(message), EventKind::Dropped { message, to, why });
     }
 
     /// A message arrives, unless a fault stops it.
@@ -266,6 +266,6 @@ impl<N: Node> Simulation<N> {
     #[cold]
     #[inline(never)]
     fn record_delivery(&mut self, from: NodeId, to: NodeId, message: EventId, event: EventId) {
-        self.record(event, to, Some(message), |_| EventKind::Delivered { message, from });
+        record!(self, event, to, Some(message), EventKind::Delivered { message, from });
     }
 }

@@ -30,7 +30,7 @@ impl<N: Node> Simulation<N> {
         }
         host.last_view = Some(self.sink.len());
         // A snapshot is not an event of its own: it has the id of the event that led to it.
-        self.record(cause, id, Some(cause), |_| view);
+        record!(self, cause, id, Some(cause), view);
         self.sink.declare_snapshot(cause, id, self.meanings_of(id));
     }
 
@@ -46,7 +46,7 @@ impl<N: Node> Simulation<N> {
         if self.sink.is_full()
             && let Some(view) = N::disk_view(&self.hosts[id.index()].disk.seen())
         {
-            self.record(cause, id, Some(cause), |_| EventKind::Viewed(view));
+            record!(self, cause, id, Some(cause), EventKind::Viewed(view));
         }
     }
 
@@ -91,9 +91,8 @@ impl<N: Node> Simulation<N> {
         let turmoil = self.meter.turmoil;
         let mut outcome = self.outcome(until, &leaders);
         self.invariants.add_overtimes(&mut outcome.measurements.spans);
-        let shards = outcome.history.shards(|key| {
-            let mut nodes = self.hosts.iter().filter_map(|host| host.node.as_ref());
-            nodes.find_map(|node| node.shard_of(&self.config, key))
+        let shards = outcome.history.shards(&|key| {
+            self.hosts.iter().find_map(|host| host.node.as_ref()?.shard_of(&self.config, key))
         });
         let mut node_list = self.node_list.anonymous();
         node_list.declared = self.sink.take_declared();
@@ -132,7 +131,7 @@ impl<N: Node> Simulation<N> {
             stopped: self.stopped,
             invariants: self.invariants.results(),
             milestones: self.milestones.sums(),
-            faults: self.fault_counts(),
+            faults: self.plan.injected_faults.counts(&self.network, self.default_link),
             steps_not_executed,
             steps_without_effect,
             history: std::mem::take(&mut self.history),

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use super::Simulation;
 use super::overtime::Overtime;
+use super::readers::Readers;
 use crate::id::{EventId, NodeId};
 use crate::protocol::invariants::{
     Bits, Delivery, Excuse, Invariant, Look, Moment, Phase, Reads, Recovery, Violation, known,
     there_is,
 };
-use crate::protocol::node::{History, Meaning, Node, NodeList, OperationRecord};
+use crate::protocol::node::{History, Meaning, Node, NodeList, OperationRecord, Payload};
 use crate::time::{Duration, Instant};
 use crate::trace::{EventKind, InvariantResult, ViolationRecord};
 
@@ -22,12 +23,10 @@ pub(super) struct InvariantChecks<N: Node> {
     invariants: Vec<Box<dyn Invariant<N>>>,
     /// The violation of each invariant, by index.
     violated: Vec<Option<ViolationRecord>>,
-    /// For each part of the observable state, the invariants that read it, as a bit set without
-    /// those already violated. Limits the checks after each step to invariants that can be
-    /// affected.
-    readers: Box<[u64; Reads::PARTS]>,
-    /// The invariants that read deliveries.
-    delivery_readers: Bits,
+    /// The invariants that a step can affect, without those already violated.
+    readers: Readers,
+    /// `None` if no invariant reads deliveries.
+    delivery_readers: Option<Readers>,
     /// For each node, the invariants that read its role.
     node_readers: Vec<u64>,
     /// The first disk that has lost synced writes.
@@ -54,28 +53,27 @@ impl<N: Node> InvariantChecks<N> {
             invariants.len() <= INVARIANTS_MAX,
             "a run has at most {INVARIANTS_MAX} invariants"
         );
-        let mut readers = Box::new([0; Reads::PARTS]);
-        let mut delivery_readers = Bits::default();
+        let mut readers = Readers::default();
+        let mut delivery_readers: Option<Readers> = None;
+        let mut node_readers = vec![0; node_list.len()];
+        let is_shown_all = node_list.checks_every_step;
         for (index, invariant) in invariants.iter().enumerate() {
             if invariant.reads_deliveries() {
-                delivery_readers.set(index);
+                let reads =
+                    if is_shown_all { Reads::MESSAGES } else { invariant.deliveries(config) };
+                delivery_readers.get_or_insert_default().add(index, reads);
             }
             let mut reads = invariant.reads(config);
-            if node_list.checks_every_step && reads != Reads::NOTHING {
+            if is_shown_all && reads != Reads::NOTHING {
                 reads = Reads::STEPS;
             }
-            for part in reads.parts() {
-                readers[part] |= 1 << index;
+            readers.add(index, reads);
+            for (id, node) in node_list.iter() {
+                if is_shown_all || invariant.reads_role(&node.role) {
+                    node_readers[id.index()] |= 1 << index;
+                }
             }
         }
-        let readers_of = |role| {
-            let all = invariants.iter().enumerate();
-            all.fold(0, |bits, (index, invariant)| {
-                let is_read = node_list.checks_every_step || invariant.reads_role(role);
-                bits | u64::from(is_read) << index
-            })
-        };
-        let node_readers = node_list.iter().map(|(_, node)| readers_of(&node.role)).collect();
         Self {
             violated: vec![None; invariants.len()],
             invariants,
@@ -116,14 +114,13 @@ impl<N: Node> InvariantChecks<N> {
 
     #[inline]
     pub(super) fn read_deliveries(&self) -> bool {
-        !self.delivery_readers.is_empty()
+        self.delivery_readers.is_some()
     }
 
     /// The invariants that read any of these parts of a step of this node.
     #[inline]
     fn readers(&self, node: NodeId, there_is: Reads) -> Bits {
-        let readers = there_is.parts().fold(0, |readers, part| readers | self.readers[part]);
-        Bits(readers & self.node_readers[node.index()])
+        Bits(self.readers.of(there_is) & self.node_readers[node.index()])
     }
 
     /// Checks these invariants after a step. Returns those now violated.
@@ -151,7 +148,7 @@ impl<N: Node> InvariantChecks<N> {
         violation: Violation,
     ) -> bool {
         if violation.exemption.is_none() {
-            self.readers.iter_mut().for_each(|readers| *readers &= !(1 << index));
+            self.readers.remove(index);
         } else if self.violated[index].is_some() {
             return false;
         }
@@ -361,6 +358,12 @@ impl<N: Node> Simulation<N> {
         message: &N::Message,
         event: EventId,
     ) {
+        let Some(readers) = &self.invariants.delivery_readers else { return };
+        let of_message = readers.of_message(message.topics());
+        let readers = Bits(of_message & self.invariants.node_readers[to.index()]);
+        if readers.is_empty() {
+            return;
+        }
         let delivery = Delivery {
             at: self.now,
             event,
@@ -371,9 +374,7 @@ impl<N: Node> Simulation<N> {
             node_list: &self.node_list,
             config: &self.config,
         };
-        for index in
-            Bits(self.invariants.delivery_readers.0 & self.invariants.node_readers[to.index()])
-        {
+        for index in readers {
             self.invariants.invariants[index].delivered(&delivery);
         }
     }
@@ -386,14 +387,14 @@ impl<N: Node> Simulation<N> {
         index: usize,
     ) {
         let event = self.next_id();
-        self.record(event, id, cause, |simulation| {
-            let InvariantChecks { invariants, violated, .. } = &simulation.invariants;
+        record!(self, event, id, cause, {
+            let InvariantChecks { invariants, violated, .. } = &self.invariants;
             let (why, witness) = violated[index]
                 .as_ref()
                 .map(|violated| (violated.why.clone(), violated.witness.clone()))
                 .unwrap_or_default();
             EventKind::Violated { invariant: invariants[index].name(), why, witness }
         });
-        self.declare(event, |simulation| simulation.invariants.invariants[index].meanings());
+        declare!(self, event, self.invariants.invariants[index].meanings());
     }
 }

@@ -1,5 +1,8 @@
 //! The event loop: take the next event, step the node, check the invariants, dispatch the effects.
 
+#[macro_use]
+mod recording;
+
 mod assertions;
 mod branch;
 mod by_hand;
@@ -16,6 +19,7 @@ mod outline;
 mod overtime;
 mod paced;
 mod queue;
+mod readers;
 mod recorded_timers;
 mod schedule;
 mod stalls;
@@ -32,13 +36,11 @@ use crate::engine::nodes::{Host, NodeRngs};
 use crate::engine::schedule::Plan;
 use crate::id::{EventId, NodeId};
 use crate::network::{Network, Rooms};
-use crate::protocol::node::{Durable, Effects, History, Meaning, Mutant, Node, NodeList};
+use crate::protocol::node::{Durable, Effects, History, Mutant, Node, NodeList};
 use crate::rng::RngSet;
 use crate::scenario::{PlannedOperation, Spec};
 use crate::time::{Duration, Instant};
-use crate::trace::{
-    DigestHasher, EventKind, MessageCounts, Outcome, Sink, Stopped, Trace, TraceEvent,
-};
+use crate::trace::{DigestHasher, MessageCounts, Outcome, Sink, Stopped, Trace};
 use in_flight::Mail;
 use invariants::InvariantChecks;
 use leaders::Leaders;
@@ -183,19 +185,27 @@ pub struct Simulation<N: Node> {
 }
 
 impl<N: Node> Simulation<N> {
+    /// False if the type of ports has no values. The code of connections is then not compiled.
+    const HAS_LINKS: bool = size_of::<Option<N::Port>>() > 0;
+
     /// Creates a run and boots its nodes.
     pub fn new(spec: Spec<N>) -> Self {
         let rng_set = RngSet::new(spec.seed);
-        let mut durables = spec.durables;
-        durables.resize(spec.node_list.len(), N::Durable::default());
-        let writes = |id: NodeId| std::iter::repeat(id).zip(durables[id.index()].initial_writes());
-        let initial = spec.node_list.ids().flat_map(writes).collect();
-        let hosts: Vec<Host<N>> = durables.into_iter().map(Host::new).collect();
-        let rng = spec.node_list.ids().map(|id| NodeRngs::new(id.number(), &rng_set)).collect();
-        let nodes = || spec.node_list.iter().map(|(_, node_spec)| node_spec.place.as_deref());
+        let mut durables = spec.durables.into_iter();
+        let mut hosts = Vec::with_capacity(spec.node_list.len());
+        let mut rng = Vec::with_capacity(spec.node_list.len());
+        let mut places = Vec::with_capacity(spec.node_list.len());
+        let mut initial = Vec::new();
+        for id in spec.node_list.ids() {
+            let durable = durables.next().unwrap_or_default();
+            initial.extend(std::iter::repeat(id).zip(durable.initial_writes()));
+            hosts.push(Host::new(durable));
+            rng.push(NodeRngs::new(id.number(), &rng_set));
+            places.push(spec.node_list.node_spec(id).place.as_deref());
+        }
         let stall = measure::stall(&spec.link, spec.topology.as_ref(), spec.disk);
         let slowest = spec.topology.as_ref().map_or(spec.link, |it| it.slowest_link(spec.link));
-        let rooms = spec.topology.map(|topology| Rooms::new(topology, nodes()));
+        let rooms = spec.topology.map(|topology| Rooms::new(topology, places.into_iter()));
         let mut simulation = Self {
             seed: spec.seed,
             network: Network::new(spec.link, hosts.len(), &rng_set).between(rooms, slowest),
@@ -323,7 +333,11 @@ impl<N: Node> Simulation<N> {
             Kind::Disk => self.on_disk(node_id(index)),
             Kind::Client => self.on_client(node_id(index)),
             Kind::Step => self.on_step(index),
-            Kind::Link => self.on_link(index),
+            Kind::Link => {
+                if Self::HAS_LINKS {
+                    self.on_link(index);
+                }
+            }
             Kind::Stall => self.on_stall(node_id(index)),
             Kind::Processor => self.on_processor(node_id(index)),
         }
@@ -366,32 +380,6 @@ impl<N: Node> Simulation<N> {
         self.digest.word(word);
     }
 
-    /// Records an event. The closure runs only if recording is on.
-    #[inline]
-    fn record(
-        &mut self,
-        id: EventId,
-        node: impl Into<Option<NodeId>>,
-        cause: Option<EventId>,
-        what: impl FnOnce(&Self) -> EventKind,
-    ) {
-        if self.sink.is_on() {
-            let what = what(self);
-            self.sink.push(TraceEvent { id, at: self.now, node: node.into(), cause, what });
-        }
-    }
-
-    /// Records what the event that was just recorded means.
-    #[inline]
-    fn declare(&mut self, id: EventId, meanings: impl FnOnce(&Self) -> Vec<Meaning>) {
-        if self.sink.is_on() {
-            let meanings = meanings(self);
-            self.sink.declare(id, meanings);
-        }
-    }
-}
-
-impl<N: Node> Simulation<N> {
     fn rare(&mut self, id: NodeId) -> &mut nodes::Rare<N> {
         let seed = self.seed;
         self.hosts[id.index()].rare.get_or_insert_with(|| nodes::Rare::new(seed, id))

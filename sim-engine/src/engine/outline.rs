@@ -59,7 +59,7 @@ impl<N: Node> Simulation<N> {
             let host = &mut self.hosts[id.index()];
             // Without an empty snapshot, the last one would seem to hold for the whole period.
             if host.last_view.take().is_some() && host.is_up() {
-                self.record(last, id, Some(last), |_| EventKind::Viewed(NodeView::default()));
+                record!(self, last, id, Some(last), EventKind::Viewed(NodeView::default()));
                 self.sink.declare_snapshot(last, id, Vec::new());
             }
         }

@@ -17,7 +17,7 @@ impl<N: Node> Simulation<N> {
     ) {
         let due = self.start_timer(node, timer, span);
         let set = self.next_id();
-        self.record(set, node, Some(cause), |_| EventKind::TimerSet { timer: timer.name(), due });
+        record!(self, set, node, Some(cause), EventKind::TimerSet { timer: timer.name(), due });
         if self.sink.is_full() {
             let setting = TimerSetting {
                 node,

@@ -49,7 +49,7 @@ impl Stalls {
         })
     }
 
-    fn routes(&self, fits: impl Fn(Route, &Stall) -> bool) -> Vec<Route> {
+    fn routes(&self, fits: &dyn Fn(Route, &Stall) -> bool) -> Vec<Route> {
         self.waiting
             .iter()
             .filter(|(route, stall)| fits(**route, stall))
@@ -138,7 +138,7 @@ impl<N: Node> Simulation<N> {
     #[cold]
     pub(super) fn on_stall(&mut self, sender: NodeId) {
         let now = self.now;
-        for route in self.stalls.routes(|route, stall| route.from == sender && stall.due == now) {
+        for route in self.stalls.routes(&|route, stall| route.from == sender && stall.due == now) {
             let stall = self.take_stall(route);
             if now < stall.closes_at {
                 self.retransmit(route, stall);
@@ -178,7 +178,7 @@ impl<N: Node> Simulation<N> {
 
     /// A crash ends the streams of a node, and its peers open new ones.
     pub(super) fn reset_stalls_of(&mut self, node: NodeId) {
-        for route in self.stalls.routes(|route, _| route.from == node || route.to == node) {
+        for route in self.stalls.routes(&|route, _| route.from == node || route.to == node) {
             let stall = self.take_stall(route);
             self.drop_waiting(stall, DropCause::Reset);
         }

@@ -73,7 +73,7 @@ impl<N: Node> Simulation<N> {
         let incarnation = host.incarnation;
         let cx = context!(self, id, host);
         let booted = catch_unwind(AssertUnwindSafe(|| N::boot(&cx, &host.disk.seen())));
-        self.record(event, id, cause, |_| EventKind::Started { incarnation });
+        record!(self, event, id, cause, EventKind::Started { incarnation });
         match booted {
             Ok(node) => self.hosts[id.index()].node = Some(node),
             Err(panic) => return self.fail_assertion(id, event, panic),
@@ -285,8 +285,8 @@ impl<N: Node> Simulation<N> {
         let event = self.next_id();
         self.count(id, code::TIMER);
         let waited = self.now - set_at;
-        self.record(event, id, cause, |_| EventKind::TimerFired { timer: timer.name(), waited });
-        self.declare(event, |_| timer.meanings());
+        record!(self, event, id, cause, EventKind::TimerFired { timer: timer.name(), waited });
+        declare!(self, event, timer.meanings());
         self.step(id, Event::Timer(timer), event);
     }
 
@@ -312,7 +312,9 @@ impl<N: Node> Simulation<N> {
                 self.send_datagram(id, to, event, message);
             }
             Effect::Transmit { link, message } | Effect::TransmitNow { link, message } => {
-                self.transmit(id, link, (event, cause), message);
+                if Self::HAS_LINKS {
+                    self.transmit(id, link, (event, cause), message);
+                }
             }
             Effect::Emit(ref fact) | Effect::EmitNow(ref fact) => {
                 self.emit(id, (event, cause), fact);
@@ -355,8 +357,11 @@ impl<N: Node> Simulation<N> {
     fn dispatch_other_effect(&mut self, id: NodeId, released: Released<N>) {
         let Released { id: event, cause, effect } = released;
         match effect {
-            Effect::Dial { to, port } => self.dial(id, (to, port), (event, cause)),
-            Effect::Close(link) => self.close_link(id, link, (event, cause)),
+            Effect::Dial { to, port } if Self::HAS_LINKS => {
+                self.dial(id, (to, port), (event, cause));
+            }
+            Effect::Close(link) if Self::HAS_LINKS => self.close_link(id, link, (event, cause)),
+            Effect::Dial { .. } | Effect::Close(_) => unreachable!("a link needs a port"),
             Effect::Finish { op, ending } => {
                 self.digest.word(code::FINISH << 32 | u64::from(op.0));
                 ending.hash(&mut self.digest);

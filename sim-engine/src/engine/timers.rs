@@ -62,8 +62,12 @@ pub(crate) struct Timers<T> {
 impl<T: Timer> Timers<T> {
     /// Creates a table with the plain timers of `nodes`.
     pub(crate) fn new(nodes: impl Iterator<Item = NodeId>) -> Self {
-        let entries =
-            nodes.flat_map(|node| (0..T::PLAIN).map(move |_| Entry::empty(node))).collect();
+        let mut entries = Vec::new();
+        for node in nodes {
+            for _ in 0..T::PLAIN {
+                entries.push(Entry::empty(node));
+            }
+        }
         Self { entries, keyed: IndexMap::default(), free: Vec::new() }
     }
 
@@ -140,21 +144,35 @@ impl<T: Timer> Timers<T> {
 
     /// Returns the timers that expire later than `at`.
     pub(crate) fn running_after(&self, at: Instant) -> Vec<(NodeId, T)> {
-        let is_later = |entry: &&Entry<T>| at < entry.deadline && entry.deadline != Instant::NEVER;
-        let later = self.entries.iter().filter(is_later);
-        later.filter_map(|entry| Some((entry.node, entry.timer?))).collect()
+        let mut later = Vec::new();
+        for entry in &self.entries {
+            if let Some(timer) = entry.timer
+                && entry.runs_after(at)
+            {
+                later.push((entry.node, timer));
+            }
+        }
+        later
     }
 
     /// Returns the running timers of a node that could have expired by now, with the times at which
     /// they were set. The one that is due first comes first.
     pub(crate) fn could_expire(&self, node: NodeId, now: Instant) -> Vec<(T, Instant)> {
-        let is_open = |entry: &&Entry<T>| {
-            let is_running = now < entry.deadline && entry.deadline != Instant::NEVER;
-            entry.node == node && is_running && entry.earliest <= now
-        };
-        let mut open: Vec<&Entry<T>> = self.entries.iter().filter(is_open).collect();
-        open.sort_by_key(|entry| entry.deadline);
-        open.into_iter().filter_map(|entry| Some((entry.timer?, entry.set_at))).collect()
+        let mut order = Vec::new();
+        for (index, entry) in self.entries.iter().enumerate() {
+            if entry.node == node && entry.runs_after(now) && entry.earliest <= now {
+                order.push((entry.deadline, index));
+            }
+        }
+        // A sort of the entries themselves would be compiled for each protocol.
+        order.sort_unstable();
+        let mut open = Vec::new();
+        for (_, index) in order {
+            if let Entry { timer: Some(timer), set_at, .. } = self.entries[index] {
+                open.push((timer, set_at));
+            }
+        }
+        open
     }
 
     /// Cancels all timers of a node that crashed.
@@ -240,6 +258,10 @@ impl<T: Timer> Timers<T> {
 }
 
 impl<T> Entry<T> {
+    fn runs_after(&self, at: Instant) -> bool {
+        at < self.deadline && self.deadline != Instant::NEVER
+    }
+
     fn empty(node: NodeId) -> Self {
         Self {
             node,

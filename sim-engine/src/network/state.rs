@@ -56,10 +56,9 @@ impl Links for Network {
     }
 
     fn is_as_usual(&self, from: NodeId, to: NodeId) -> bool {
-        let link = self.changed.get(&(from, to)).unwrap_or(&self.usual);
         self.is_unimpaired
             || from == to
-            || *link == self.base
+            || *self.changed.get(&(from, to)).unwrap_or(&self.usual) == self.base
                 && !self.is_severed(from, to)
                 && !self.is_rerouted(from, to)
                 && self.impairments.is_clean(from, to)

@@ -105,7 +105,7 @@ impl Sink {
         self.is_full
     }
 
-    #[inline]
+    #[inline(never)]
     pub(crate) fn push(&mut self, event: TraceEvent) {
         if self.outline.omits(&event.what) {
             return;

@@ -13,7 +13,7 @@ const LAYERS: [(&str, &str); 5] = [
     (
         "sim-engine/src",
         "id time fixed_point rng rate conditions protocol/node protocol/invariants protocol \
-         protocol/embedding trace network scenario engine testing deprecated",
+         protocol/embedding trace vec_map network scenario engine testing deprecated",
     ),
     (
         "reports/src",
@@ -35,7 +35,7 @@ const LAYERS: [(&str, &str); 5] = [
 ];
 
 /// The files that protocols share, and the protocols that others import.
-const SHARED: &str = "kit compiled vec_map command_text term embedded raft zab gossip hosted \
+const SHARED: &str = "kit compiled command_text term embedded raft zab gossip hosted \
                       znodes registry redis primary_backup";
 
 /// The layers of `protocols`. A folder that no other one imports needs no entry: it comes last.

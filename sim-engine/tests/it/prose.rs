@@ -52,7 +52,7 @@ const ALLOWED: [(&str, &str); 23] = [
     ("story/usual.rs", "named"),
     // The names of options and of placeholders are identifiers, too.
     ("story/outages/reason.rs", "of_rule"),
-    ("audit/src/why.rs", "clause has_own_setting lacks_majority"),
+    ("audit/src/why.rs", "clause has_own_setting is_stand_in lacks_majority"),
     // No table has the letter that is the name of a node.
     ("figure/tables/place.rs", "letters"),
     // Decimal numbers for JSON, headings, and keywords of scenario files.

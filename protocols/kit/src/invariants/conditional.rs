@@ -107,6 +107,10 @@ impl<N: Node, P: Precondition<N>> Invariant<N> for Conditional<N, P> {
         self.property.reads_deliveries()
     }
 
+    fn deliveries(&self, config: &N::Config) -> Reads {
+        self.property.deliveries(config)
+    }
+
     fn delivered(&mut self, delivery: &Delivery<'_, N>) {
         self.property.delivered(delivery);
     }

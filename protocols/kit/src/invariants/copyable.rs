@@ -39,6 +39,10 @@ impl<N: Node, I: Invariant<N> + Clone + 'static> Invariant<N> for Copyable<I> {
         self.0.reads_deliveries()
     }
 
+    fn deliveries(&self, config: &N::Config) -> Reads {
+        self.0.deliveries(config)
+    }
+
     fn delivered(&mut self, delivery: &Delivery<'_, N>) {
         self.0.delivered(delivery);
     }

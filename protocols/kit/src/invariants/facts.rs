@@ -26,6 +26,11 @@ pub trait FactInvariant<N: Node>: Debug + Default + 'static {
         true
     }
 
+    /// See [`Invariant::deliveries`].
+    fn deliveries(_config: &N::Config) -> Reads {
+        Reads::MESSAGES
+    }
+
     /// Records a message that a later fact may depend on. See [`Invariant::delivered`].
     fn note_delivery(&mut self, _delivery: &Delivery<'_, N>) {}
 
@@ -72,6 +77,10 @@ impl<N: Node, I: FactInvariant<N>> Invariant<N> for EachFact<I> {
 
     fn reads_deliveries(&self) -> bool {
         I::READS_DELIVERIES
+    }
+
+    fn deliveries(&self, config: &N::Config) -> Reads {
+        I::deliveries(config)
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, N>) {

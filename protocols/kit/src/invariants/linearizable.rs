@@ -10,6 +10,8 @@ use sim_engine::{
     Meaning, Node, NodeId, Operation, OperationRecord, Reads, Reply, Violation,
 };
 
+use crate::numbers::to_u64;
+
 /// The default step limit for the history of a run: at most about a second, usually a few
 /// milliseconds.
 const STEPS: u64 = 2_000_000;
@@ -84,21 +86,20 @@ impl LinearizableHistory {
         end: &End<'_, N>,
         guess: Option<&History>,
     ) -> Result<(), Violation> {
-        let mut history = client_history(end.history, self.refusals);
-        for (id, node_spec) in end.node_list().iter() {
-            history.name_process(u64::from(id.number()), node_spec.name.clone());
-        }
-        let answered = |answer| matches!(answer, Answer::Ok(_) | Answer::Refused);
-        let answers = history.operations.iter().map(|operation| operation.answer);
-        self.answered = u64::try_from(answers.filter(|a| answered(*a)).count()).unwrap_or(0);
+        let answered = end.history.operations.iter().filter(|it| is_answered(it, self.refusals));
+        self.answered = to_u64(answered.count());
         let servers = end.node_list().iter().filter(|(_, it)| !it.is_client);
         let servers: Vec<NodeId> = servers.map(|(id, _)| id).collect();
         self.initial =
             initial_writes(end.history, &|key| self.replicas.get(&key).unwrap_or(&servers));
-        self.add_initial(&mut history);
         if guess.is_some_and(|guess| self.is_legal(guess)) {
             return Ok(());
         }
+        let mut history = client_history(end.history, self.refusals);
+        for (id, node_spec) in end.node_list().iter() {
+            history.name_process(u64::from(id.number()), node_spec.name.clone());
+        }
+        self.add_initial(&mut history);
         // A model lacks some calls, such as the delete of a lock.
         let Ok(mut check) = Linearizability::new(self.model, &history) else {
             self.is_undecided = true;
@@ -290,6 +291,16 @@ pub fn client_history(run: &History, refusals: &[&str]) -> ClientHistory {
 /// Returns `true` for an operation whose effect no model has.
 fn is_opaque(operation: &Operation) -> bool {
     matches!(operation, Operation::Custom(_)) && operation.deleted_key().is_none()
+}
+
+/// Returns `true` if the operation has a result that the model must explain.
+fn is_answered(record: &OperationRecord, refusals: &[&str]) -> bool {
+    let has_result = record.ended.as_ref().is_some_and(|ended| match &ended.ending {
+        Ending::Ok(_) => true,
+        Ending::Failed(why) => refusals.contains(why),
+        Ending::Unknown(_) => false,
+    });
+    has_result && !is_opaque(&record.operation)
 }
 
 fn may_have_hidden_effect(record: &OperationRecord) -> bool {

@@ -207,11 +207,15 @@ pub fn node_fault<N: Node>(recovery: &Recovery<'_, N>, nodes: &[NodeId]) -> Opti
 /// Returns the first impaired connection between any two of these nodes.
 pub fn connection_fault<N: Node>(recovery: &Recovery<'_, N>, all: &[NodeId]) -> Option<String> {
     let node_list = recovery.node_list();
-    let pairs = all.iter().flat_map(|one| all.iter().map(move |two| (*one, *two)));
-    let (one, two) = pairs.into_iter().find(|(one, two)| !recovery.are_connected(*one, *two))?;
-    let one = node_list.name(one);
-    let two = node_list.name(two);
-    Some(format!("the connection of {one} and {two} is impaired"))
+    for (position, one) in all.iter().enumerate() {
+        let later = &all[position + 1..];
+        if let Some(two) = later.iter().find(|two| !recovery.are_connected(*one, **two)) {
+            let one = node_list.name(*one);
+            let two = node_list.name(*two);
+            return Some(format!("the connection of {one} and {two} is impaired"));
+        }
+    }
+    None
 }
 
 /// The description of [`RequestsAnswered`].

@@ -1,14 +1,13 @@
 //! Each node takes part in new transactions again. One that does not would only make them abort.
 
 use sim_engine::{
-    Delivery, EventId, Instant, Invariant, Look, NodeId, Phase, Reads, Recovery, Violation,
+    Delivery, EventId, Instant, Invariant, Look, NodeId, Phase, Reads, Recovery, VecMap, Violation,
 };
 
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::Config;
 use crate::atomic_commit::message::Message;
 use crate::kit::{RecoveryWatch, impairment, round_trip, servers, too_slow};
-use crate::vec_map::VecMap;
 
 /// Each request from the first half of a recovery demands an answer to it or to a later one.
 #[derive(Clone, Debug, Default)]

@@ -1,6 +1,6 @@
 //! A decision that one participant has reaches the nodes that can ask for it.
 
-use sim_engine::{Delivery, Instant, Invariant, Look, Moment, NodeId, Violation};
+use sim_engine::{Delivery, Instant, Invariant, Look, Moment, NodeId, VecMap, Violation};
 
 use super::{DECISIONS_SPREAD, decision_time};
 use crate::atomic_commit::config::Phases;
@@ -10,7 +10,6 @@ use crate::atomic_commit::roles::CommitRole;
 use crate::atomic_commit::state::{Plan, Txn};
 use crate::atomic_commit::{CommitNode, Server};
 use crate::kit::{RecoveryWatch, impairment, round_trip, too_slow};
-use crate::vec_map::VecMap;
 
 type Recovery<'a> = sim_engine::Recovery<'a, CommitNode>;
 

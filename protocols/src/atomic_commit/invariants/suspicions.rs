@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use sim_engine::{
     Delivery, Duration, End, EventId, Instant, Key, Look, MachineTimes, Moment, NodeId, Reads,
+    VecMap,
 };
 
 use super::decisions::decision;
@@ -16,7 +17,6 @@ use crate::atomic_commit::config::{Config, Phases, Variant};
 use crate::atomic_commit::facts::{Fact, Reason, Source};
 use crate::atomic_commit::message::{Message, Vote};
 use crate::atomic_commit::state::{Decision, Log, Plan, Txn};
-use crate::vec_map::VecMap;
 
 const SUSPICION: &str = "a missing reply is taken for the crash of a node that is up (Skeen 1981)";
 const OWN_TIMEOUT: &str =

@@ -1,10 +1,10 @@
 //! The liveness property of lookups.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use sim_engine::{
     Duration, EventId, Invariant, InvariantInfo, Look, Moment, NodeId, NodeList, Phase, Reads,
-    Recovery, Violation,
+    Recovery, VecMap, Violation,
 };
 
 use super::ring;
@@ -52,7 +52,7 @@ struct Command {
 pub(super) struct LookupsComplete {
     watch: RecoveryWatch,
     /// The open lookups with their last attempts.
-    open: BTreeMap<Command, EventId>,
+    open: VecMap<Command, EventId>,
     /// Those that have been open since the recovery began.
     due: BTreeSet<Command>,
     /// Their number at that time.

@@ -1,6 +1,6 @@
 //! What a server keeps only while it leads.
 
-use sim_engine::{Instant, LinkId, NodeId};
+use sim_engine::{Instant, LinkId, NodeId, VecMap};
 
 use super::backoff::Backoff;
 use super::forwarder::Forwarder;
@@ -10,7 +10,6 @@ use crate::consul::serf::Serf;
 use crate::consul::{Cx, Out};
 use crate::raft::Membership;
 use crate::registry::servers;
-use crate::vec_map::VecMap;
 
 /// A call, with the link of the agent or the follower that waits for its result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

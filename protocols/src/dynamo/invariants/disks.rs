@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Delivery, Invariant, Key, Look, Moment, NodeId, Reads, Violation};
+use sim_engine::{Delivery, Invariant, Key, Look, Moment, NodeId, Reads, VecMap, Violation};
 
 use super::versions::NoLostUpdates;
 use crate::dynamo::DynamoNode;
@@ -20,7 +20,7 @@ pub(super) struct VersionsStayOnDisk {
     /// With `last-writer-wins`, the last request for each value of a key.
     requests: BTreeMap<(Key, i64), RequestId>,
     /// The keys on the disk of each home.
-    stored: BTreeMap<NodeId, BTreeMap<Key, Siblings>>,
+    stored: VecMap<NodeId, BTreeMap<Key, Siblings>>,
 }
 
 impl VersionsStayOnDisk {

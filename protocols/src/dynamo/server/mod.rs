@@ -5,7 +5,7 @@ mod coordination;
 mod handoff;
 
 use sim_engine::{
-    Detail, Duration, Event, Instant, Key, Meaning, Never, NodeId, NodeView, Row, Tone,
+    Detail, Duration, Event, Instant, Key, Meaning, Never, NodeId, NodeView, Row, Tone, VecMap,
 };
 
 use super::admin::Admin;
@@ -18,7 +18,6 @@ use crate::kit::{ClientOptions, Cx, EventOf, Only, Out, READ, Role, Service, WRI
 use coordination::Coordination;
 
 use crate::term::Term;
-use crate::vec_map::VecMap;
 
 /// A server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

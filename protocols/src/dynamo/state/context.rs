@@ -2,9 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use sim_engine::NodeId;
-
-use crate::vec_map::VecMap;
+use sim_engine::{NodeId, VecMap};
 
 /// Identifies a put of a key: the server that coordinated it, and its number there, from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

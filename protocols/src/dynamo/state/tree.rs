@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::hash::Hash;
 
-use sim_engine::{DigestHasher, Key};
+use sim_engine::{DigestHasher, Key, VecMap};
 
 use super::siblings::Siblings;
 
@@ -29,7 +29,7 @@ pub(crate) fn hashes(
     counts: impl Fn(&Siblings) -> bool,
 ) -> Vec<NodeHash> {
     let is_wanted = |node: &u64| parents.is_none_or(|parents| parents.contains(&(node / 2)));
-    let mut hashes: BTreeMap<u64, u64> =
+    let mut hashes: VecMap<u64, u64> =
         (0..1 << level).filter(is_wanted).map(|node| (node, 0)).collect();
     for (key, siblings) in keys.iter().filter(|(_, siblings)| counts(siblings)) {
         if let Some(sum) = hashes.get_mut(&(leaf(*key) >> (LEAVES - level))) {

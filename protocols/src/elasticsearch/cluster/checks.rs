@@ -1,11 +1,10 @@
 //! Fault detection: the master checks all nodes, and each node checks the master.
 
-use sim_engine::{NodeId, WaitKind};
+use sim_engine::{NodeId, VecMap, WaitKind};
 
 use crate::elasticsearch::io::Io;
 use crate::elasticsearch::message::{Alarm, Check, Message};
 use crate::elasticsearch::waits;
-use crate::vec_map::VecMap;
 
 pub(super) const RETRIES_EXCEEDED: &str = "check retry count exceeded";
 

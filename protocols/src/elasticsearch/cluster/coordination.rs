@@ -1,6 +1,6 @@
 //! Elections from version 7.0 on (`CoordinationState`, `PreVoteCollector`, `PeerFinder`).
 
-use sim_engine::{Duration, Instant, Meaning, NodeId};
+use sim_engine::{Duration, Instant, Meaning, NodeId, VecMap};
 
 use super::voting::is_quorum;
 use crate::elasticsearch::disk::Change;
@@ -11,7 +11,6 @@ use crate::elasticsearch::mutants::IGNORE_VERSION;
 use crate::elasticsearch::roles::{eligible_nodes, is_eligible};
 use crate::elasticsearch::state::{ClusterState, Voter};
 use crate::elasticsearch::waits;
-use crate::vec_map::VecMap;
 
 /// What a node knows of elections, besides the term and the accepted state on its disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

@@ -1,6 +1,6 @@
 //! The master collects tasks, and publishes one cluster state at a time (`Publication`).
 
-use sim_engine::{Health, NodeId};
+use sim_engine::{Health, NodeId, VecMap};
 
 use super::allocation::{Task, next_state};
 use super::changes::announce;
@@ -16,7 +16,6 @@ use crate::elasticsearch::mutants::{
 use crate::elasticsearch::roles::is_eligible;
 use crate::elasticsearch::routing::ShardId;
 use crate::elasticsearch::state::{AllocationId, ClusterState, Voter};
-use crate::vec_map::VecMap;
 
 /// What only the master has.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

@@ -14,14 +14,13 @@ mod members;
 mod voting;
 mod zen;
 
-use sim_engine::NodeId;
+use sim_engine::{NodeId, VecMap};
 
 use super::config::ElasticsearchConfig;
 use super::facts::Fact;
 use super::io::{Io, Notice};
 use super::message::{Alarm, Message, Pong};
 use super::state::{ClusterState, Voter};
-use crate::vec_map::VecMap;
 use checks::Checks;
 use coordination::Coordination;
 use master::{Master, Progress};

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use sim_engine::{Duration, Meaning, NodeId};
+use sim_engine::{Duration, Meaning, NodeId, VecMap};
 
 use crate::elasticsearch::config::JOIN_TIMEOUTS;
 use crate::elasticsearch::disk::Change;
@@ -13,7 +13,6 @@ use crate::elasticsearch::mutants::IGNORE_VERSION;
 use crate::elasticsearch::roles::{ElasticsearchRole, eligible_nodes, is_eligible};
 use crate::elasticsearch::state::ClusterState;
 use crate::kit::to_u64;
-use crate::vec_map::VecMap;
 
 /// The number of pings to each node within `zen_ping_timeout`.
 const PINGS: u64 = 3;

@@ -1,6 +1,6 @@
 //! Compares the disks of the in-sync copies whenever a global checkpoint advances.
 
-use sim_engine::{Invariant, Look, Reads, Violation};
+use sim_engine::{Invariant, Look, Reads, VecMap, Violation};
 
 use super::GLOBAL_CHECKPOINT;
 use super::lineage::Lineage;
@@ -8,7 +8,6 @@ use crate::elasticsearch::Node;
 use crate::elasticsearch::config::ElasticsearchConfig;
 use crate::elasticsearch::facts::{CHECKPOINTS, Fact, STATES};
 use crate::elasticsearch::routing::ShardId;
-use crate::vec_map::VecMap;
 
 #[derive(Debug, Default)]
 pub(super) struct Agreement {

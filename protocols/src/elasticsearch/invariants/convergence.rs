@@ -149,7 +149,8 @@ fn lacks_refresh(recovery: &Recovery<'_, Node>, copy: &ShardCopy) -> bool {
     if is_idle || config.refresh_period().is_none() {
         return false;
     }
-    let searchable: BTreeSet<Document> = copy.documents.searchable().into_iter().collect();
+    let mut searchable: BTreeSet<Document> = BTreeSet::new();
+    searchable.extend(copy.documents.searchable());
     let document = |key| Some(Document { key, value: copy.documents.get(key)? });
     let mut documents = copy.documents.keys().filter_map(document);
     documents

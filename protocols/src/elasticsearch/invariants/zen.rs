@@ -2,13 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Delivery, Instant, Look, NodeId};
+use sim_engine::{Delivery, Instant, Look, NodeId, VecMap};
 
 use crate::elasticsearch::Node;
 use crate::elasticsearch::facts::Fact;
 use crate::elasticsearch::message::Message;
 use crate::elasticsearch::roles::eligible_nodes;
-use crate::vec_map::VecMap;
 
 #[derive(Debug, Default)]
 pub(super) struct ZenRules {

@@ -1,8 +1,6 @@
 //! The searches that a node coordinates (`AbstractSearchAsyncAction`, `FetchSearchPhase`).
 
-use std::collections::BTreeMap;
-
-use sim_engine::{NodeId, Reply};
+use sim_engine::{NodeId, Reply, VecMap};
 
 use super::has_one_phase;
 use crate::elasticsearch::admin::Page;
@@ -19,7 +17,7 @@ use crate::kit::{Answer, RequestId, to_u64};
 /// The open searches.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::elasticsearch) struct Searches {
-    open: BTreeMap<u64, Search>,
+    open: VecMap<u64, Search>,
     /// Selects the copies for the next search.
     turn: u64,
 }

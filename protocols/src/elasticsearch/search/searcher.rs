@@ -1,8 +1,6 @@
 //! The two phases of a search on a data node (`SearchService`).
 
-use std::collections::BTreeMap;
-
-use sim_engine::{Duration, Instant, NodeId};
+use sim_engine::{Duration, Instant, NodeId, VecMap};
 
 use super::has_one_phase;
 use crate::elasticsearch::admin::Page;
@@ -21,7 +19,7 @@ const KEEP_ALIVE: Duration = Duration::secs(300);
 /// The searches that are between their phases, or wait for a refresh.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::elasticsearch) struct Searcher {
-    contexts: BTreeMap<ContextId, Context>,
+    contexts: VecMap<ContextId, Context>,
     /// With their coordinating nodes.
     waiting: Vec<(NodeId, Query)>,
 }

@@ -10,7 +10,7 @@ pub(super) use copy::ShardCopy;
 pub(super) use documents::{Documents, ranked};
 pub(super) use local::{CopyRole, LocalShard};
 
-use sim_engine::{Duration, Instant, Key, NodeId, Ticket};
+use sim_engine::{Duration, Instant, Key, NodeId, Ticket, VecMap};
 
 use super::disk::{Change, StoreChange};
 use super::facts::Fact;
@@ -21,7 +21,6 @@ use super::message::{
 use super::requests::{Block, writable_primary};
 use super::routing::{ShardId, shard_of};
 use super::state::{AllocationId, Applied, Assignment, Shard};
-use crate::vec_map::VecMap;
 use copy::AfterSync;
 use primary::{Acting, Primary};
 

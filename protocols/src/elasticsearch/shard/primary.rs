@@ -1,9 +1,7 @@
 //! The primary of a shard: it replicates writes, and tracks the other copies
 //! (`ReplicationOperation`, `ReplicationTracker`).
 
-use std::collections::BTreeMap;
-
-use sim_engine::{Instant, NodeId};
+use sim_engine::{Instant, NodeId, VecMap};
 
 use super::copy::{AfterSync, ShardCopy, store};
 use crate::elasticsearch::disk::Entry;
@@ -21,7 +19,7 @@ use crate::kit::to_u64;
 pub(in crate::elasticsearch) struct Primary {
     replicas: Vec<Replica>,
     /// The writes that are not acknowledged, by sequence number.
-    writes: BTreeMap<u64, Write>,
+    writes: VecMap<u64, Write>,
 }
 
 /// Another copy: one that is in the in-sync set, or has begun its recovery.
@@ -99,7 +97,7 @@ impl Replica {
 impl Primary {
     /// Lets the coordinating nodes repeat the open writes at the next primary.
     pub(super) fn close(self, io: &mut Io<'_, '_>) {
-        for Write { coordinator, index, .. } in self.writes.into_values() {
+        for (_, Write { coordinator, index, .. }) in self.writes {
             io.reply(coordinator, index.reply(false));
         }
     }

@@ -1,7 +1,7 @@
 //! When a server may evict. Both invariants count the messages that it has received.
 
 use sim_engine::{
-    Delivery, Duration, EventId, Instant, Invariant, Look, Moment, NodeId, Reads, Violation,
+    Delivery, Duration, EventId, Instant, Invariant, Look, Moment, NodeId, Reads, VecMap, Violation,
 };
 
 use super::{EVICTION_AFTER_LEASE, SELF_PRESERVATION};
@@ -10,7 +10,6 @@ use crate::eureka::config::EurekaConfig;
 use crate::eureka::facts::Fact;
 use crate::eureka::message::{Action, Message, Task};
 use crate::kit::to_u64;
-use crate::vec_map::VecMap;
 
 /// What a message tells a server about instances, directly or through a peer.
 fn tasks<'a>(delivery: &Delivery<'a, EurekaNode>) -> impl Iterator<Item = Task> + use<'a> {

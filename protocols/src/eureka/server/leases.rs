@@ -1,6 +1,6 @@
 //! The leases of a server, their eviction, and self-preservation (`AbstractInstanceRegistry`).
 
-use sim_engine::{Duration, Instant, Meaning, NodeId, Row};
+use sim_engine::{Duration, Instant, Meaning, NodeId, Row, VecMap};
 
 use crate::eureka::config::EurekaConfig;
 use crate::eureka::facts::Fact;
@@ -10,7 +10,6 @@ use crate::eureka::mutants::{
 };
 use crate::eureka::{Cx, Out};
 use crate::kit::{sample, to_u64};
-use crate::vec_map::VecMap;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::eureka) struct Leases {

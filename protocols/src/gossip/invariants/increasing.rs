@@ -1,16 +1,16 @@
 //! The invariants of the two tables of a node: their entries only increase.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
-use sim_engine::{EventId, Invariant, InvariantInfo, Look, Moment, NodeId, Reads, Violation};
+use sim_engine::{
+    EventId, Invariant, InvariantInfo, Look, Moment, NodeId, Reads, VecMap, Violation,
+};
 
 use crate::gossip::config::GossipConfig;
 use crate::gossip::facts::Fact;
 use crate::gossip::message::{Health, Message, Status};
 use crate::gossip::node::Member;
 use crate::kit::safety;
-use crate::vec_map::VecMap;
 
 pub(super) const VERSIONS_INCREASE: InvariantInfo = safety(
     "versions-increase",
@@ -107,13 +107,13 @@ impl Table {
 pub(super) struct Increasing {
     table: Table,
     /// The last changes of each running node.
-    last: BTreeMap<NodeId, VecMap<NodeId, Statement>>,
+    last: VecMap<NodeId, VecMap<NodeId, Statement>>,
     exercised: u64,
 }
 
 impl Increasing {
     pub(super) const fn new(table: Table) -> Self {
-        Self { table, last: BTreeMap::new(), exercised: 0 }
+        Self { table, last: VecMap::new(), exercised: 0 }
     }
 }
 

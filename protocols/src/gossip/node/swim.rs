@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Event, NodeId, Row};
+use sim_engine::{Event, NodeId, Row, VecMap};
 
 use super::{Cx, Member, Out, peers};
 use crate::gossip::config::Admin;
@@ -19,7 +19,7 @@ const PIGGYBACK_MAX: usize = 6;
 pub(crate) struct Swim {
     incarnation: u64,
     /// The other members, unless they are alive in incarnation 0.
-    members: BTreeMap<NodeId, Status>,
+    members: VecMap<NodeId, Status>,
     /// How often the status of each recently changed member was sent.
     recent: BTreeMap<NodeId, u32>,
     /// The next targets, from the last to the first.

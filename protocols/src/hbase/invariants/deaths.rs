@@ -2,13 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Delivery, Look, NodeId};
+use sim_engine::{Delivery, Look, NodeId, VecMap};
 
 use crate::hbase::HbaseNode;
 use crate::hbase::disk::Delta;
 use crate::hbase::message::{Call, Invocation, Message, Return};
 use crate::hbase::state::ServerName;
-use crate::vec_map::VecMap;
 use crate::zab::{self, Change, Txn};
 
 #[derive(Debug, Default)]

@@ -4,7 +4,8 @@
 use std::collections::BTreeMap;
 
 use sim_engine::{
-    Delivery, EventId, Invariant, Key, Look, Meaning, Moment, NodeId, Reads, Reply, Violation,
+    Delivery, EventId, Invariant, Key, Look, Meaning, Moment, NodeId, Reads, Reply, VecMap,
+    Violation,
 };
 
 use super::deaths::Deaths;
@@ -17,7 +18,6 @@ use crate::hbase::message::Message;
 use crate::hbase::roles::HDFS;
 use crate::hbase::state::{Cell, Change, Region, ServerName};
 use crate::kit::{Answer, Response};
-use crate::vec_map::VecMap;
 
 const DECLARED_DEAD: &str = "a RegionServer that is declared dead serves gets until it notices, \
                              because a get does not use the WAL";

@@ -1,6 +1,6 @@
 //! The fences hold: HDFS takes the edits of a region from one server at a time.
 
-use sim_engine::{EventId, Evidence, Invariant, Look, Meaning, NodeId, Reads, Violation};
+use sim_engine::{EventId, Evidence, Invariant, Look, Meaning, NodeId, Reads, VecMap, Violation};
 
 use super::ONE_WRITER_PER_REGION;
 use crate::hbase::HbaseNode;
@@ -8,7 +8,6 @@ use crate::hbase::config::HbaseConfig;
 use crate::hbase::disk::Delta;
 use crate::hbase::message::{Call, Invocation};
 use crate::hbase::state::{Change, Edit, Region, ServerName};
-use crate::vec_map::VecMap;
 
 /// The edits that have reached a WAL in this step, with their writers.
 pub(super) fn logged<'a>(

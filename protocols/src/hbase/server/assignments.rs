@@ -2,7 +2,7 @@
 //! then written to meta, and only then sent to a RegionServer. So a former master that still runs
 //! can send nothing that its successor does not know.
 
-use sim_engine::{Meaning, NodeId};
+use sim_engine::{Meaning, NodeId, VecMap};
 
 use super::splits::Splits;
 use super::turn::Turn;
@@ -14,7 +14,6 @@ use crate::hbase::state::{
     Assignment, Change, Contents, Edit, META_SERVER, Region, RegionState, ServerName, znode,
 };
 use crate::hbase::timers::{Alarm, Timer};
-use crate::vec_map::VecMap;
 use crate::znodes::address;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

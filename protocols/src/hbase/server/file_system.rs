@@ -1,7 +1,7 @@
 //! HDFS as one node. It holds both fences of a WAL: a renamed directory takes no new file, and a
 //! file whose lease is recovered takes no append.
 
-use sim_engine::{Meaning, Role};
+use sim_engine::{Meaning, Role, VecMap};
 
 use crate::hbase::disk::{Delta, Disk, Lease, Wal};
 use crate::hbase::facts::Fact;
@@ -10,7 +10,6 @@ use crate::hbase::roles::MASTER;
 use crate::hbase::state::ServerName;
 use crate::hbase::timers::{Alarm, Timer};
 use crate::hbase::{Cx, Event, Out};
-use crate::vec_map::VecMap;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct FileSystem {

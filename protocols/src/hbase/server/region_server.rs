@@ -1,7 +1,7 @@
 //! A RegionServer (`HRegionServer`, `HRegion`). A put goes to the WAL, then to the memstore, and is
 //! then acknowledged. A get touches no file, so no fence stops it.
 
-use sim_engine::{LinkId, NodeId, Operation, Reply, Row};
+use sim_engine::{LinkId, NodeId, Operation, Reply, Row, VecMap};
 
 use super::turn::{Input, Turn};
 use crate::hbase::facts::Fact;
@@ -14,7 +14,6 @@ use crate::hbase::state::{
 use crate::hbase::timers::{Alarm, Timer};
 use crate::hbase::{Event, Out};
 use crate::kit::{Answer, Request, Response, to_u64};
-use crate::vec_map::VecMap;
 use crate::znodes::{News, addressee};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

@@ -11,7 +11,7 @@ use crate::hbase::mutants::{
 use crate::hbase::state::ServerName;
 use crate::hbase::timers::Alarm;
 use crate::hbase::waits;
-use crate::vec_map::VecMap;
+use sim_engine::VecMap;
 
 /// The servers that a master has declared dead.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

@@ -1,9 +1,9 @@
 //! What a client was told is on a majority of the JournalNodes, and in the namespace of every
 //! later active NameNode.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use sim_engine::{EventId, Invariant, Look, Moment, NodeId, Operation, Reads, Violation};
+use sim_engine::{EventId, Invariant, Look, Moment, NodeId, Operation, Reads, VecMap, Violation};
 
 use super::ACKNOWLEDGED_EDITS_SURVIVE;
 use crate::hdfs::HdfsNode;
@@ -18,9 +18,9 @@ use crate::kit::{Answer, Request, Response, of_kind};
 #[derive(Debug, Default)]
 pub(super) struct AcknowledgedEditsSurvive {
     /// The last update of each client.
-    requested: BTreeMap<NodeId, Requested>,
+    requested: VecMap<NodeId, Requested>,
     /// The highest epoch in the calls of each NameNode.
-    epochs: BTreeMap<NodeId, u64>,
+    epochs: VecMap<NodeId, u64>,
     acknowledged: Vec<Acknowledged>,
     exercised: u64,
 }

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, Evidence, Invariant, Look, Meaning, Moment, NodeId, Reads, Violation};
+use sim_engine::{
+    EventId, Evidence, Invariant, Look, Meaning, Moment, NodeId, Reads, VecMap, Violation,
+};
 
 use super::ONE_WRITER_PER_EPOCH;
 use crate::hdfs::HdfsNode;
@@ -16,7 +18,7 @@ pub(super) struct OneWriterPerEpoch {
     /// The first call of each epoch.
     writers: BTreeMap<u64, (NodeId, EventId)>,
     /// The last promise that each JournalNode has synced.
-    promises: BTreeMap<NodeId, (u64, EventId)>,
+    promises: VecMap<NodeId, (u64, EventId)>,
     evidence: Vec<Meaning>,
 }
 

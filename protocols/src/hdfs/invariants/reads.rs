@@ -1,11 +1,12 @@
 //! The client history is linearizable, except for the reads of a deposed NameNode that no fence
 //! had to stop.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use history_checkers::Model;
 use sim_engine::{
-    End, EventId, Invariant, Look, Meaning, NodeId, Operation, OperationRecord, Reads, Violation,
+    End, EventId, Invariant, Look, Meaning, NodeId, Operation, OperationRecord, Reads, VecMap,
+    Violation,
 };
 
 use super::fences::Fences;
@@ -23,10 +24,10 @@ pub(super) struct Linearizability {
     /// The highest epoch in any call.
     epoch: u64,
     /// The number of the last request of each client.
-    requests: BTreeMap<NodeId, u64>,
+    requests: VecMap<NodeId, u64>,
     /// The epoch in which each node was active when it was last seen. A crash in the step of a
     /// reply leaves no memory to read it from.
-    active: BTreeMap<NodeId, Option<u64>>,
+    active: VecMap<NodeId, Option<u64>>,
     fences: Fences,
     /// The replies of an unfenced NameNode that was active in a lower epoch, by client.
     deposed: BTreeSet<(NodeId, EventId)>,
@@ -38,8 +39,8 @@ impl Default for Linearizability {
         Self {
             history,
             epoch: 0,
-            requests: BTreeMap::new(),
-            active: BTreeMap::new(),
+            requests: VecMap::new(),
+            active: VecMap::new(),
             fences: Fences::default(),
             deposed: BTreeSet::new(),
         }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Key, Meaning, NodeId, Operation, Reply};
+use sim_engine::{Key, Meaning, NodeId, Operation, Reply, VecMap};
 
 use super::Turn;
 use super::isr::{Pending, Progress};
@@ -23,7 +23,6 @@ use crate::kafka::roles::Line;
 use crate::kafka::timers::{Alarm, HeldFetch, Timer};
 use crate::kafka::waits;
 use crate::kit::{Request, to_u64};
-use crate::vec_map::VecMap;
 
 /// Stands for `replica.fetch.max.bytes`.
 const RECORDS_PER_FETCH: u32 = 1_000;

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use sim_engine::{NodeId, Operation};
+use sim_engine::{NodeId, Operation, VecMap};
 
 use super::announce;
 use super::decisions::{Decisions, Rules};
@@ -22,7 +22,6 @@ use crate::kafka::topic::Topic;
 use crate::kafka::{Cx, Event, Out, Raft, waits};
 use crate::kit::ReplicatedService;
 use crate::raft::{self, RaftNode};
-use crate::vec_map::VecMap;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::kafka) struct QuorumController {

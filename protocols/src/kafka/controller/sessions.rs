@@ -1,13 +1,12 @@
 //! The sessions of brokers with the active KRaft controller (`ClusterControlManager`,
 //! `BrokerHeartbeatManager`).
 
-use sim_engine::{Instant, Meaning, NodeId};
+use sim_engine::{Instant, Meaning, NodeId, VecMap};
 
 use super::decisions::Decisions;
 use crate::kafka::message::{Api, Error, Heartbeat};
 use crate::kafka::timers::{Alarm, Timer, time_until};
 use crate::kafka::{Cx, Out, waits};
-use crate::vec_map::VecMap;
 
 /// Each broker that is not fenced has one.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use sim_engine::{Duration, NodeId};
+use sim_engine::{Duration, NodeId, VecMap};
 
 use super::announce;
 use super::decisions::{Decisions, Rules};
@@ -20,7 +20,6 @@ use crate::kafka::roles::Line;
 use crate::kafka::timers::{Alarm, Timer};
 use crate::kafka::topic::{Partition, Topic};
 use crate::kafka::{Cx, Event, Out};
-use crate::vec_map::VecMap;
 use crate::zab::{Path, Znode};
 use crate::znodes::Znodes;
 

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{End, EventId, Instant, NodeId, Operation, Violation};
+use sim_engine::{End, EventId, Instant, NodeId, Operation, VecMap, Violation};
 
 use super::{Look, broker};
 use crate::kafka::KafkaNode;
@@ -14,7 +14,6 @@ use crate::kafka::epochs::EpochEnd;
 use crate::kafka::message::{Member, Proposal, Receipt};
 use crate::kafka::metadata::{Claim, PartitionState};
 use crate::kafka::topic::Partition;
-use crate::vec_map::VecMap;
 
 /// Why a leader lacks a record of an earlier one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,14 +1,13 @@
 //! Whether a broker may have lost its page cache: only a power failure or a disk error takes it,
 //! and only the records that `flush_interval_messages` leaves in it.
 
-use sim_engine::{End, Instant, Moment, NodeId};
+use sim_engine::{End, Instant, Moment, NodeId, VecMap};
 
 use super::Look;
 use crate::kafka::KafkaNode;
 use crate::kafka::broker::Broker;
 use crate::kafka::epochs::EpochEnd;
 use crate::kafka::topic::Partition;
-use crate::vec_map::VecMap;
 
 #[derive(Debug, Default)]
 pub(super) struct Caches(VecMap<NodeId, Cache>);

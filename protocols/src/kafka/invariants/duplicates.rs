@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, Invariant, InvariantInfo, Reads, Violation};
+use sim_engine::{EventId, Invariant, InvariantInfo, Reads, VecMap, Violation};
 
 use super::{Look, broker};
 use crate::kafka::disk::{Entry, Log, label};
@@ -10,7 +10,6 @@ use crate::kafka::facts::{Fact, Produced};
 use crate::kafka::message::Api;
 use crate::kafka::{KafkaConfig, KafkaNode};
 use crate::kit::{Request, safety, to_u64};
-use crate::vec_map::VecMap;
 
 pub(super) const INFO: InvariantInfo = safety(
     "no-duplicates",

@@ -1,6 +1,8 @@
 //! Leader epochs and controller epochs.
 
-use sim_engine::{EventId, Invariant, InvariantInfo, Meaning, Moment, NodeId, Reads, Violation};
+use sim_engine::{
+    EventId, Invariant, InvariantInfo, Meaning, Moment, NodeId, Reads, VecMap, Violation,
+};
 
 use super::Look;
 use crate::kafka::config::Mode;
@@ -9,7 +11,6 @@ use crate::kafka::message::Api;
 use crate::kafka::topic::Partition;
 use crate::kafka::{KafkaConfig, KafkaNode};
 use crate::kit::{Checked, ElectionSafety, FactInvariant, safety};
-use crate::vec_map::VecMap;
 
 /// Two brokers can both believe that they lead, but not in the same epoch.
 #[derive(Debug, Default)]

@@ -1,7 +1,8 @@
 //! The content of logs.
 
 use sim_engine::{
-    EventId, Evidence, Instant, Invariant, InvariantInfo, Meaning, Moment, NodeId, Reads, Violation,
+    EventId, Evidence, Instant, Invariant, InvariantInfo, Meaning, Moment, NodeId, Reads, VecMap,
+    Violation,
 };
 
 use super::{Delivery, Look, broker};
@@ -10,7 +11,6 @@ use crate::kafka::message::Api;
 use crate::kafka::topic::Partition;
 use crate::kafka::{KafkaConfig, KafkaNode};
 use crate::kit::safety;
-use crate::vec_map::VecMap;
 
 pub(super) const MATCHING: InvariantInfo = safety(
     "log-matching",

@@ -1,7 +1,7 @@
 //! The values that consumers receive.
 
 use sim_engine::{
-    EventId, Invariant, InvariantInfo, Moment, NodeId, Operation, Reads, Reply, Violation,
+    EventId, Invariant, InvariantInfo, Moment, NodeId, Operation, Reads, Reply, VecMap, Violation,
 };
 
 use super::{Delivery, Look, broker};
@@ -11,7 +11,6 @@ use crate::kafka::message::{Api, Receipt};
 use crate::kafka::topic::Partition;
 use crate::kafka::{KafkaConfig, KafkaNode};
 use crate::kit::safety;
-use crate::vec_map::VecMap;
 
 pub(super) const INFO: InvariantInfo = safety(
     "reads-match-log",

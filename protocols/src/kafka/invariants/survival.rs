@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{
     End, EventId, Instant, Invariant, InvariantInfo, Meaning, Moment, NodeId, Operation,
-    OperationRecord, Violation,
+    OperationRecord, VecMap, Violation,
 };
 
 use super::account::Cause;
@@ -16,7 +16,6 @@ use crate::kafka::epochs::EpochEnd;
 use crate::kafka::message::{Api, Receipt};
 use crate::kafka::topic::Partition;
 use crate::kit::{LostWrites, Request, safety};
-use crate::vec_map::VecMap;
 
 pub(super) const INFO: InvariantInfo = safety(
     "acknowledged-writes-survive",

@@ -1,7 +1,7 @@
 //! The high watermark rises as soon as it may. One that stays behind blocks a record until the next
 //! one arrives, which no check at the end of a recovery sees.
 
-use sim_engine::{EventId, Instant, Invariant, InvariantInfo, NodeId, Reads, Violation};
+use sim_engine::{EventId, Instant, Invariant, InvariantInfo, NodeId, Reads, VecMap, Violation};
 
 use super::{Delivery, Look, broker};
 use crate::kafka::facts::Fact;
@@ -9,7 +9,6 @@ use crate::kafka::message::Api;
 use crate::kafka::topic::Partition;
 use crate::kafka::{KafkaConfig, KafkaNode};
 use crate::kit::safety;
-use crate::vec_map::VecMap;
 
 pub(super) const ADVANCES: InvariantInfo = safety(
     "high-watermark-advances",

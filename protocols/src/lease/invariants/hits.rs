@@ -1,13 +1,12 @@
 //! The reads that caches serve from their own memory, and the leases that have reached them.
 
-use sim_engine::{Delivery, EventId, Key, Look, Moment, NodeId, Operation};
+use sim_engine::{Delivery, EventId, Key, Look, Moment, NodeId, Operation, VecMap};
 
 use crate::kit::Answer;
 use crate::lease::LeaseNode;
 use crate::lease::config::LeaseRole;
 use crate::lease::message::{Item, Message};
 use crate::primary_backup::invariants::drift::{LeaseClocks, LeaseRequest, Reading, Readings};
-use crate::vec_map::VecMap;
 
 /// A read that a cache has served without the server.
 #[derive(Clone, Debug)]

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use sim_engine::{
-    Delivery, EventId, Instant, Invariant, Look, NodeId, Operation, Phase, Reads, Recovery,
+    Delivery, EventId, Instant, Invariant, Look, NodeId, Operation, Phase, Reads, Recovery, VecMap,
     Violation,
 };
 
@@ -12,7 +12,6 @@ use crate::kit::{Answer, RecoveryWatch, Response, reply_limit};
 use crate::lease::LeaseNode;
 use crate::lease::config::{LeaseConfig, LeaseRole};
 use crate::lease::message::Message;
-use crate::vec_map::VecMap;
 
 #[derive(Debug, Default)]
 pub(super) struct CachesRejoin {

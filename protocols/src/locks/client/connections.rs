@@ -1,6 +1,6 @@
 //! The links of a client to the database, or to the Redis masters and their Sentinels.
 
-use sim_engine::{Event, Instant, NodeId};
+use sim_engine::{Event, Instant, NodeId, VecMap};
 
 use crate::kit::{Connection, Servers};
 use crate::locks::config::Design;
@@ -11,7 +11,6 @@ use crate::locks::state::{Granted, Owner, Request, granted};
 use crate::locks::{Cx, LockNode, Out};
 use crate::redis;
 use crate::redis::state::{Command, Query, Reply};
-use crate::vec_map::VecMap;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Connections {

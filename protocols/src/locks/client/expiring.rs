@@ -1,6 +1,6 @@
 //! A lock that is a key or a row on a majority of the masters. Only Redlock has more than one.
 
-use sim_engine::{Duration, Event, Instant, NodeId};
+use sim_engine::{Duration, Event, Instant, NodeId, VecMap};
 
 use super::Progress;
 use super::connections::Connections;
@@ -14,7 +14,6 @@ use crate::locks::roles::{Alarm, Timer};
 use crate::locks::state::{Granted, Owner, Request};
 use crate::locks::{Cx, LockNode, Out};
 use crate::term::Term;
-use crate::vec_map::VecMap;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct ExpiringLock {

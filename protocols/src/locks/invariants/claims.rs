@@ -1,11 +1,10 @@
 //! What the servers have granted to each client, and until when, by the messages between them.
 
-use sim_engine::{Duration, Instant, MachineTimes, NodeId};
+use sim_engine::{Duration, Instant, MachineTimes, NodeId, VecMap};
 
 use super::{Delivery, Look};
 use crate::locks::config::Design;
 use crate::locks::state::{Owner, Request};
-use crate::vec_map::VecMap;
 
 /// Redis rounds both the time and the time to live down to milliseconds.
 pub(super) const PRECISION: Duration = Duration::millis(2);

@@ -1,6 +1,8 @@
 //! At most one client holds the lock.
 
-use sim_engine::{EventId, Evidence, Invariant, InvariantInfo, Meaning, Moment, NodeId, Violation};
+use sim_engine::{
+    EventId, Evidence, Invariant, InvariantInfo, Meaning, Moment, NodeId, VecMap, Violation,
+};
 
 use super::expiring::ExpiringLocks;
 use super::sessions::Sessions;
@@ -9,7 +11,6 @@ use crate::kit::safety;
 use crate::locks::LockNode;
 use crate::locks::config::Design;
 use crate::locks::facts::Fact;
-use crate::vec_map::VecMap;
 
 pub(super) const INFO: InvariantInfo = safety(
     "mutual-exclusion",

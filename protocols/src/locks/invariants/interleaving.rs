@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{EventId, Invariant, InvariantInfo, NodeId, Reads, Violation};
+use sim_engine::{EventId, Invariant, InvariantInfo, NodeId, Reads, VecMap, Violation};
 
 use super::holders::MutualExclusion;
 use super::limits::LATE_WRITE;
@@ -12,7 +12,6 @@ use crate::locks::LockNode;
 use crate::locks::config::LockConfig;
 use crate::locks::facts::Fact;
 use crate::locks::message::Message;
-use crate::vec_map::VecMap;
 
 pub(super) const INFO: InvariantInfo = safety(
     "no-interleaved-writes",

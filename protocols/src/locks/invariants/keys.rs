@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Duration, Instant, NodeId};
+use sim_engine::{Duration, Instant, NodeId, VecMap};
 
 use super::{Delivery, Look, server};
 use crate::locks::config::Design;
@@ -12,7 +12,6 @@ use crate::locks::roles::LockRole;
 use crate::locks::server::Server;
 use crate::locks::state::{Asked, Owner, Request, StoredKey};
 use crate::redis;
-use crate::vec_map::VecMap;
 
 /// The reason why a server no longer has a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use sim_engine::{
-    Duration, EventId, Instant, Invariant, InvariantInfo, Moment, NodeId, Phase, Reads, Violation,
-    Window,
+    Duration, EventId, Instant, Invariant, InvariantInfo, Moment, NodeId, Phase, Reads, VecMap,
+    Violation, Window,
 };
 
 use super::orphans::Orphans;
@@ -16,7 +16,6 @@ use crate::kit::{RecoveryWatch, liveness, too_slow};
 use crate::locks::LockNode;
 use crate::locks::config::LockConfig;
 use crate::locks::facts::Fact;
-use crate::vec_map::VecMap;
 
 pub(super) const INFO: InvariantInfo = liveness(
     "lock-liveness",

@@ -1,6 +1,6 @@
 //! Only its owner deletes or extends a lock.
 
-use sim_engine::{EventId, Invariant, InvariantInfo, NodeId, Reads, Violation};
+use sim_engine::{EventId, Invariant, InvariantInfo, NodeId, Reads, VecMap, Violation};
 
 use super::limits::{FOREIGN_EXPIRE, NO_OWNER_CHECK};
 use super::queue::Queue;
@@ -10,7 +10,6 @@ use crate::locks::LockNode;
 use crate::locks::config::{Design, LockConfig, OwnerId};
 use crate::locks::facts::Fact;
 use crate::locks::state::Request;
-use crate::vec_map::VecMap;
 use crate::zab::{self, Change};
 
 pub(super) const INFO: InvariantInfo = safety(

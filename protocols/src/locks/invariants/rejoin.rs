@@ -1,7 +1,8 @@
 //! Each client reaches its servers again, also if other clients keep the lock busy.
 
 use sim_engine::{
-    Duration, EventId, Instant, Invariant, InvariantInfo, Moment, NodeId, Phase, Reads, Violation,
+    Duration, EventId, Instant, Invariant, InvariantInfo, Moment, NodeId, Phase, Reads, VecMap,
+    Violation,
 };
 
 use super::timing::{Leaders, NO_LEADER, expiry_time, suspension};
@@ -12,7 +13,6 @@ use crate::locks::config::{Design, LockConfig};
 use crate::locks::facts::Fact;
 use crate::locks::message::Message;
 use crate::locks::roles::{LockRole, of_kind};
-use crate::vec_map::VecMap;
 
 pub(super) const INFO: InvariantInfo = liveness(
     "clients-reconnect",

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Instant, NodeId};
+use sim_engine::{Instant, NodeId, VecMap};
 
 use super::{Delivery, Look};
 use crate::locks::config::{Design, LockConfig};
@@ -10,7 +10,6 @@ use crate::locks::facts::Fact;
 use crate::locks::message::Message;
 use crate::locks::state::{Asked, Owner, Request, StoredKey};
 use crate::redis::{self, state::Reply};
-use crate::vec_map::VecMap;
 
 #[derive(Debug, Default)]
 pub(super) struct Replies {

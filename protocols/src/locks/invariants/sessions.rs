@@ -1,16 +1,15 @@
 //! The cause of two holders in ZooKeeper: a session has expired, although both the leader and the
 //! client have kept their timeouts.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use sim_engine::{Duration, Instant, NodeId};
+use sim_engine::{Duration, Instant, NodeId, VecMap};
 
 use super::claims::{PRECISION, true_length};
 use super::limits::{IGNORED_END, LATE_EXPIRY};
 use super::{Delivery, Look};
 use crate::locks::facts::Fact;
 use crate::locks::message::Message;
-use crate::vec_map::VecMap;
 use crate::zab::{self, Session};
 
 #[derive(Debug, Default)]
@@ -19,7 +18,7 @@ pub(super) struct Sessions {
     /// The session with which each client acquired the lock last.
     holders: VecMap<NodeId, Session>,
     /// The monotonic clock of each server at the last sign of life of each session.
-    signs: BTreeMap<(NodeId, Session), Instant>,
+    signs: VecMap<(NodeId, Session), Instant>,
     /// The same at the begin of its last epoch, when it grants each session its whole timeout.
     epochs: VecMap<NodeId, Instant>,
     /// The sessions that a leader has expired after a whole timeout of silence.

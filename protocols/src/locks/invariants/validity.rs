@@ -1,6 +1,8 @@
 //! A holder stops in time. Unlike `mutual-exclusion`, this needs no second client at that moment.
 
-use sim_engine::{EventId, Instant, Invariant, InvariantInfo, Moment, NodeId, Reads, Violation};
+use sim_engine::{
+    EventId, Instant, Invariant, InvariantInfo, Moment, NodeId, Reads, VecMap, Violation,
+};
 
 use super::claims::{Claims, true_length};
 use super::{Delivery, Look};
@@ -10,7 +12,6 @@ use crate::locks::config::{Design, LockConfig};
 use crate::locks::facts::Fact;
 use crate::locks::message::Message;
 use crate::locks::roles::LockRole;
-use crate::vec_map::VecMap;
 
 pub(super) const INFO: InvariantInfo = safety(
     "lock-validity",

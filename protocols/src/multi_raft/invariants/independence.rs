@@ -2,7 +2,7 @@
 
 use sim_engine::{
     Delivery, Duration, EventId, Instant, Invariant, Look, Moment, NodeId, Phase, Recovery,
-    RoleClass, Violation,
+    RoleClass, VecMap, Violation,
 };
 
 use crate::multi_raft::MultiRaftNode;
@@ -13,7 +13,6 @@ use crate::multi_raft::roles::MultiRaftRole;
 use crate::raft;
 use crate::raft::facts::Upkeep;
 use crate::raft::invariants::contacts::{Contacts, keeps_time, timeouts_before};
-use crate::vec_map::VecMap;
 
 /// The number of maximum election timeouts without silence after which a group counts as stable.
 const STABLE_TIMEOUTS: u64 = 2;

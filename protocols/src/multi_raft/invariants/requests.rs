@@ -5,10 +5,10 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::embed::PerEmbedded;
 use sim_engine::{
     Duration, Ending, Instant, Invariant, Look, NodeId, OperationRecord, Reads, Recovery, Violation,
 };
+use sim_engine::{VecMap, embed::PerEmbedded};
 
 use super::GroupProjection;
 use crate::kit::{REQUESTS_ANSWERED, RecoveryWatch, boxed, reply_limit, to_u64};
@@ -16,7 +16,6 @@ use crate::multi_raft::MultiRaftNode;
 use crate::multi_raft::config::MultiRaftConfig;
 use crate::multi_raft::map::{GroupId, key_of};
 use crate::raft::{RaftConfig, RaftNode};
-use crate::vec_map::VecMap;
 
 /// Counts the recoveries in which a group guarantees replies.
 #[derive(Debug, Default)]

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use history_checkers::{Completion, MicroOp, check_transactions};
-use sim_engine::{End, Ending, Key, OperationRecord, Reply, Violation};
+use sim_engine::{End, Ending, Key, OperationRecord, Reply, VecMap, Violation};
 
 use super::observed::{Observed, Transaction, success};
 use super::snapshots::newest_snapshot;
@@ -75,7 +75,7 @@ impl Converter<'_, '_> {
         let snapshot = snapshot.and_then(Result::ok);
         let mut operations = Vec::new();
         let mut accessed = BTreeSet::new();
-        let mut own: BTreeMap<Key, (i64, i64)> = BTreeMap::new();
+        let mut own: VecMap<Key, (i64, i64)> = VecMap::new();
         for (statement, record) in &transaction.accesses {
             match (*statement, success(record)) {
                 (Statement::Write(key, value), _) => {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use sim_engine::{
-    End, Ended, Ending, EventId, Instant, Key, Look, Moment, NodeId, OperationRecord, Reply,
+    End, Ended, Ending, EventId, Instant, Key, Look, Moment, NodeId, OperationRecord, Reply, VecMap,
 };
 
 use crate::mvcc::MvccNode;
@@ -197,7 +197,7 @@ fn assign(stored: &[Stored], transactions: &mut [Transaction<'_>]) -> Vec<Option
 fn group<'h>(records: &'h [OperationRecord], notes: &Notes) -> Vec<Transaction<'h>> {
     let mut transactions: Vec<Transaction<'h>> = Vec::new();
     // For each client: the index of its open transaction, and its last invocation.
-    let mut open: BTreeMap<NodeId, (usize, EventId)> = BTreeMap::new();
+    let mut open: VecMap<NodeId, (usize, EventId)> = VecMap::new();
     for record in records {
         let Some(statement) = Statement::of(&record.operation) else { continue };
         let client = record.client;

@@ -6,7 +6,9 @@ mod versions;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use sim_engine::{Cell, Duration, Event, Key, LinkId, Never, NodeId, NodeView, Operation, Ticket};
+use sim_engine::{
+    Cell, Duration, Event, Key, LinkId, Never, NodeId, NodeView, Operation, Ticket, VecMap,
+};
 
 use super::client::Session;
 use super::config::MvccConfig;
@@ -32,7 +34,7 @@ pub struct Database {
     disk: Disk,
     versions: Versions,
     /// The open transactions.
-    transactions: BTreeMap<Backend, Transaction>,
+    transactions: VecMap<Backend, Transaction>,
     /// The blocked writes by their rows.
     queues: BTreeMap<Key, Queue>,
     /// The commits on their way to the disk.
@@ -204,10 +206,10 @@ impl Database {
 
     /// The newest versions of a key and those of snapshots, by their commits: `x=1 ← c1` is the
     /// one that c1 sees.
-    fn labels(&self, key: Key, chain: &[Tuple]) -> BTreeMap<u64, String> {
+    fn labels(&self, key: Key, chain: &[Tuple]) -> VecMap<u64, String> {
         let text = |version: &Version| format!("{key}={}", version.value);
         let newest = chain.iter().rev().take(SHOWN_MAX).map(|tuple| &tuple.version);
-        let mut labels: BTreeMap<u64, String> = newest.map(|it| (it.commit, text(it))).collect();
+        let mut labels: VecMap<u64, String> = newest.map(|it| (it.commit, text(it))).collect();
         let mut seen = BTreeSet::new();
         for open in self.transactions.values() {
             let version = open.snapshot.and_then(|snapshot| self.versions.visible(key, snapshot));
@@ -246,7 +248,7 @@ impl Service for Database {
         Self {
             disk: disk.clone(),
             versions: Versions::recover(disk),
-            transactions: BTreeMap::new(),
+            transactions: VecMap::new(),
             queues: BTreeMap::new(),
             commits: VecDeque::new(),
             next_xid: RECOVERED + 1,

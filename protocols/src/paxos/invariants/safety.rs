@@ -2,14 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, InvariantInfo, Meaning, NodeId, Violation};
+use sim_engine::{EventId, InvariantInfo, Meaning, NodeId, VecMap, Violation};
 
 use super::observer::{Action, ActionInvariant, Ledger, Look, News, side};
 use crate::kit::{Checked, safety};
 use crate::paxos::Server;
 use crate::paxos::roles::{PaxosRole, majority, nodes};
 use crate::paxos::state::{Proposal, Value};
-use crate::vec_map::VecMap;
 
 fn name<'a>(look: &Look<'a>) -> &'a str {
     look.node_list().name(look.node)

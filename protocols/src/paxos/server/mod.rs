@@ -9,9 +9,9 @@ mod learner;
 mod proposer;
 mod view;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
-use sim_engine::{Detail, Event, Never, NodeId, NodeView, Operation, Standing, Ticket};
+use sim_engine::{Detail, Event, Never, NodeId, NodeView, Operation, Standing, Ticket, VecMap};
 
 use super::config::PaxosConfig;
 use super::facts::Fact;
@@ -21,8 +21,6 @@ use super::roles::{PaxosRole, nodes};
 use super::state::{DECREE, Disk, Proposal, Value};
 use crate::kit::{self, ClientOptions, EventOf, Machine, RequestId, Servers, Service, details};
 use proposer::Phase;
-
-use crate::vec_map::VecMap;
 
 type Cx<'a> = kit::Cx<'a, Server>;
 type Out = kit::Out<Server>;
@@ -46,7 +44,7 @@ pub struct Server {
     /// The proposer's own value of a single decree; in a log, the values that wait for a slot.
     pub(super) queue: VecDeque<Value>,
     /// The `Accepted` messages of each open slot.
-    votes: BTreeMap<u64, Vec<(NodeId, Proposal)>>,
+    votes: VecMap<u64, Vec<(NodeId, Proposal)>>,
     /// The last applied slot, and the state after it.
     pub(super) applied: u64,
     machine: Machine,
@@ -86,7 +84,7 @@ impl Service for Server {
             leader: None,
             phase: Phase::Idle,
             queue: VecDeque::new(),
-            votes: BTreeMap::new(),
+            votes: VecMap::new(),
             applied: 0,
             machine: Machine::default(),
             requests: VecMap::new(),

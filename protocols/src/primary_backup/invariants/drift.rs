@@ -1,10 +1,9 @@
 //! Recognizes a lease that lasts longer for its holder than for its issuer because a clock has
 //! drifted beyond `drift_bound`. The leases of caches use it, too.
 
-use sim_engine::{Duration, Instant, MachineTimes, NodeId};
+use sim_engine::{Duration, Instant, MachineTimes, NodeId, VecMap};
 
 use crate::kit::LeaseTerm;
-use crate::vec_map::VecMap;
 
 pub(crate) const DRIFT: &str =
     "clocks drift more than `drift_bound` (Gray and Cheriton 1989, section 5)";

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Delivery, Ending, EventId, Key, Look, NodeId, Operation, OperationRecord, Reply};
+use sim_engine::{
+    Delivery, Ending, EventId, Key, Look, NodeId, Operation, OperationRecord, Reply, VecMap,
+};
 
 use super::drift::Reading;
 use super::fallbacks::Fallbacks;
@@ -13,7 +15,6 @@ use crate::primary_backup::config::{Acknowledgment, BackupConfig, Promotion, Wai
 use crate::primary_backup::message::Message;
 use crate::primary_backup::server::Server;
 use crate::primary_backup::state::{Change, Entry, Position, number};
-use crate::vec_map::VecMap;
 
 const ASYNC: &str = "`async` acknowledges writes that no backup has";
 const FALLBACK: &str = "`semi-sync` falls back to `async` (MySQL: `rpl_semi_sync_source_timeout`)";
@@ -26,9 +27,9 @@ pub(super) struct Failovers {
     fallbacks: Fallbacks,
     servers: usize,
     /// The ends of the logs that the manager had received before it chose the primary of an epoch.
-    reports: BTreeMap<u64, VecMap<NodeId, Position>>,
+    reports: VecMap<u64, VecMap<NodeId, Position>>,
     /// The log of the primary of each epoch.
-    logs: BTreeMap<u64, Vec<Entry>>,
+    logs: VecMap<u64, Vec<Entry>>,
     /// The index of each write in these logs, by epoch, key and value.
     indexes: BTreeMap<(u64, Key, i64), usize>,
     /// By server, client and number, the reads that a known limit lets a deposed primary serve.

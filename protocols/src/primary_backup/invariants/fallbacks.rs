@@ -3,13 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Delivery, Instant, Look, NodeId};
+use sim_engine::{Delivery, Instant, Look, NodeId, VecMap};
 
 use crate::primary_backup::BackupNode;
 use crate::primary_backup::config::{Acknowledgment, BackupConfig};
 use crate::primary_backup::message::Message;
 use crate::primary_backup::server::Server;
-use crate::vec_map::VecMap;
 
 #[derive(Debug, Default)]
 pub(super) struct Fallbacks {

@@ -1,9 +1,8 @@
 //! Invariants that compare the log of the latest primary with the client history and other logs.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{
-    Delivery, End, EventId, Instant, Invariant, Look, Meaning, NodeId, Reads, Recovery, Violation,
+    Delivery, End, EventId, Instant, Invariant, Look, Meaning, NodeId, Reads, Recovery, VecMap,
+    Violation,
 };
 
 use super::failovers::Failovers;
@@ -23,7 +22,7 @@ pub(super) struct WritesSurvive {
     /// The node that has led it.
     primary: Option<NodeId>,
     /// The last index of each log, and the digest up to it.
-    ends: BTreeMap<NodeId, (u64, Option<u64>)>,
+    ends: VecMap<NodeId, (u64, Option<u64>)>,
     /// The last promotion, or the last time that a node replaced entries.
     settled: Option<(EventId, Instant)>,
 }

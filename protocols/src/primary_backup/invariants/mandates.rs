@@ -2,14 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Delivery, Instant, Look, Moment, NodeId, Payload};
+use sim_engine::{Delivery, Instant, Look, Moment, NodeId, Payload, VecMap};
 
 use super::drift::{DRIFT, LeaseClocks, LeaseRequest, Reading, Readings};
 use crate::primary_backup::BackupNode;
 use crate::primary_backup::config::BackupConfig;
 use crate::primary_backup::message::Message;
 use crate::primary_backup::state::View;
-use crate::vec_map::VecMap;
 
 const NO_LEASE: &str = "without a lease, a primary serves until it learns of its successor";
 

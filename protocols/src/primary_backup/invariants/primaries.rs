@@ -2,7 +2,7 @@
 
 use sim_engine::{
     Delivery, Duration, End, EventId, Evidence, Instant, Invariant, Look, Meaning, NodeId,
-    NodeList, Payload, Reads, Violation,
+    NodeList, Payload, Reads, VecMap, Violation,
 };
 
 use super::drift::Reading;
@@ -12,7 +12,6 @@ use crate::primary_backup::BackupNode;
 use crate::primary_backup::config::{BackupConfig, BackupRole};
 use crate::primary_backup::message::Message;
 use crate::primary_backup::server::Server;
-use crate::vec_map::VecMap;
 
 /// The lease of a paused server ends without a change of its memory. So a server counts as primary
 /// only as long as its own steps prove. An overlap is reported at the old primary's next step, at

@@ -1,7 +1,9 @@
 //! The configuration manager: issues the lease, replaces a silent primary and stores the in-sync
 //! set.
 
-use sim_engine::{Duration, Event, Instant, Meaning, NodeId, NodeView, RoleClass, Row, Standing};
+use sim_engine::{
+    Duration, Event, Instant, Meaning, NodeId, NodeView, RoleClass, Row, Standing, VecMap,
+};
 use std::cmp::Reverse;
 
 use super::{Cx, Out, Server};
@@ -12,7 +14,6 @@ use crate::primary_backup::message::{Alarm, Message, Status};
 use crate::primary_backup::mutants::ANY_PROMOTE;
 use crate::primary_backup::state::{Change, Disk, InSync, View};
 use crate::term::Term;
-use crate::vec_map::VecMap;
 
 /// The configuration manager.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

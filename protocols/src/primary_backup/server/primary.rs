@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Duration, Instant, Key, NodeId, Operation, Reply, Wait, WaitKind};
+use sim_engine::{Duration, Instant, Key, NodeId, Operation, Reply, VecMap, Wait, WaitKind};
 
 use super::{Cx, Out};
 use crate::kit::{Answer, Request, caption, of_kind};
@@ -11,7 +11,6 @@ use crate::primary_backup::facts::Fact;
 use crate::primary_backup::message::{Batch, Message};
 use crate::primary_backup::mutants::{EARLY_FALLBACK, ENDLESS_FALLBACK, SELF_SHRINK};
 use crate::primary_backup::state::{Change, Disk, Entry, InSync, Position, label, number};
-use crate::vec_map::VecMap;
 
 /// The state of the primary of an epoch.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -30,7 +29,7 @@ pub(super) struct Primary {
     applied: u64,
     store: BTreeMap<Key, i64>,
     /// The number and the index of the last write of each session.
-    sessions: BTreeMap<u64, (u64, u64)>,
+    sessions: VecMap<u64, (u64, u64)>,
     /// The writes without a response, by index.
     waiting: BTreeMap<u64, (NodeId, Request)>,
     /// The time of each entry of this epoch, by index.

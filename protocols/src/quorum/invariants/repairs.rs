@@ -1,7 +1,8 @@
 //! A client repairs each outdated reply to a read, but only with `read_repair`.
 
 use sim_engine::{
-    Delivery, End, EventId, Invariant, Look, Moment, NodeId, NodeList, Reads, Recovery, Violation,
+    Delivery, End, EventId, Invariant, Look, Moment, NodeId, NodeList, Reads, Recovery, VecMap,
+    Violation,
 };
 
 use crate::kit::Round;
@@ -11,7 +12,6 @@ use crate::quorum::facts::Fact;
 use crate::quorum::message::Message;
 use crate::quorum::roles::QuorumRole;
 use crate::quorum::state::Version;
-use crate::vec_map::VecMap;
 
 /// A liveness property with a check of each repair, since later reads make up for a missing one.
 #[derive(Debug)]

@@ -4,14 +4,13 @@ use std::collections::BTreeSet;
 
 use sim_engine::{
     Delivery, Ending, EventId, History, Instant, Key, Look, NodeId, Operation, OperationRecord,
-    Reply,
+    Reply, VecMap,
 };
 
 use crate::kit::{Round, to_u64};
 use crate::quorum::QuorumNode;
 use crate::quorum::message::Message;
 use crate::quorum::state::Record;
-use crate::vec_map::VecMap;
 
 /// A message from or to a client.
 #[derive(Clone, Copy, Debug)]

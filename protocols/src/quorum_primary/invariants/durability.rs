@@ -1,14 +1,13 @@
 //! The invariant of acknowledged writes.
 
 use sim_engine::{
-    EventId, Invariant, InvariantInfo, Look, NodeId, Operation, Reads, Reply, Violation,
+    EventId, Invariant, InvariantInfo, Look, NodeId, Operation, Reads, Reply, VecMap, Violation,
 };
 
 use crate::kit::{Answer, Request, Response, quorum, safety, servers};
 use crate::quorum_primary::PrimaryNode;
 use crate::quorum_primary::config::PrimaryConfig;
 use crate::quorum_primary::message::Message;
-use crate::vec_map::VecMap;
 
 pub(super) const INFO: InvariantInfo = safety(
     "durability",

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use history_checkers::Model;
 use sim_engine::{
     Duration, EventId, Invariant, InvariantInfo, InvariantKind, Key, Look, NodeId, NodeList,
-    Recovery, Violation,
+    Recovery, VecMap, Violation,
 };
 
 use super::PrimaryNode;
@@ -22,7 +22,6 @@ use crate::kit::{
     each_fact, impairment, servers, to_u64,
 };
 use crate::quorum_primary::server::Server;
-use crate::vec_map::VecMap;
 
 /// The descriptions of all invariants.
 pub(super) const INFO: &[InvariantInfo] = &[

@@ -1,12 +1,13 @@
 //! The liveness property of servers: a majority is enough for clients, but all must take part.
 
-use sim_engine::{Invariant, InvariantInfo, Look, NodeId, Phase, Reads, Recovery, Violation};
+use sim_engine::{
+    Invariant, InvariantInfo, Look, NodeId, Phase, Reads, Recovery, VecMap, Violation,
+};
 
 use crate::kit::{RecoveryWatch, liveness, servers};
 use crate::quorum_primary::PrimaryNode;
 use crate::quorum_primary::config::PrimaryConfig;
 use crate::quorum_primary::message::Message;
-use crate::vec_map::VecMap;
 
 pub(super) const INFO: InvariantInfo = liveness(
     "servers-rejoin",

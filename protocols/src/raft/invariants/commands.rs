@@ -9,12 +9,12 @@ use sim_engine::{
 use super::{entry_mut, server};
 use crate::kit::safety;
 use crate::raft::admin::Admin;
-use crate::raft::config::Profile;
+use crate::raft::config::{Profile, RaftConfig};
 use crate::raft::facts::{Fact, StepDown};
 use crate::raft::message::{AppendReply, AppendResult, Message};
 use crate::raft::server::{Role, Server};
 use crate::raft::state::Membership;
-use crate::raft::{RaftNode, RaftRole};
+use crate::raft::{RaftNode, RaftRole, topics};
 
 /// What a server is in a configuration, once a joint one is left.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -154,6 +154,40 @@ impl CommandsTakeEffect {
             && !look.machine(look.node).was_stalled(look.at);
         is_immediate.then_some(order.command)
     }
+
+    /// True if this step has changed the latest configuration, which changes only with the log.
+    fn has_new_members(&self, look: &Look<'_, RaftNode>) -> bool {
+        if !look.has(Reads::WRITES.and(Reads::INCARNATIONS)) {
+            return false;
+        }
+        let Some(server) = server(look, look.node) else { return false };
+        let Some(Some(known)) = self.latest.get(look.node.index()) else { return true };
+        let (_, latest) = server.configs.latest();
+        !Arc::ptr_eq(known, latest)
+    }
+
+    #[inline(never)]
+    fn check(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
+        let command = self.take_order(look);
+        self.departures.check(look)?;
+        let Some(server) = server(look, look.node) else { return Ok(()) };
+        if let Some(why) = find_incomplete(server, look) {
+            return Err(Violation::new(why, [look.event]));
+        }
+        let known = entry_mut(&mut self.latest, look.node);
+        if let (Some(command), Some(before), Role::Leader(_)) = (command, &*known, &server.role) {
+            self.exercised += 1;
+            if let Some(why) = find_fault(&command, before, server, look) {
+                return Err(Violation::new(why, [look.event]));
+            }
+        }
+        let (_, latest) = server.configs.latest();
+        if !known.as_ref().is_some_and(|known| Arc::ptr_eq(known, latest)) {
+            self.has_changes |= latest.auto_leave() || !latest.is_voter(server.id);
+            *known = Some(Arc::clone(latest));
+        }
+        Ok(())
+    }
 }
 
 /// Describes what is wrong with the leader's answer to a command, if anything.
@@ -286,34 +320,24 @@ impl Invariant<RaftNode> for CommandsTakeEffect {
         true
     }
 
+    fn deliveries(&self, config: &RaftConfig) -> Reads {
+        if config.profile == Profile::Etcd {
+            Reads::messages(topics::ANSWERS)
+        } else {
+            Reads::NOTHING
+        }
+    }
+
     fn delivered(&mut self, delivery: &Delivery<'_, RaftNode>) {
         self.departures.note_delivery(delivery);
     }
 
     fn look(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
-        // Until then, it is enough to follow the configurations, which change only with the log.
-        if !self.has_changes && !look.has(Reads::WRITES.and(Reads::INCARNATIONS)) {
+        // Until then, it is enough to follow the configurations.
+        if !self.has_changes && !self.has_new_members(look) {
             return Ok(());
         }
-        let command = self.take_order(look);
-        self.departures.check(look)?;
-        let Some(server) = server(look, look.node) else { return Ok(()) };
-        if let Some(why) = find_incomplete(server, look) {
-            return Err(Violation::new(why, [look.event]));
-        }
-        let known = entry_mut(&mut self.latest, look.node);
-        if let (Some(command), Some(before), Role::Leader(_)) = (command, &*known, &server.role) {
-            self.exercised += 1;
-            if let Some(why) = find_fault(&command, before, server, look) {
-                return Err(Violation::new(why, [look.event]));
-            }
-        }
-        let (_, latest) = server.configs.latest();
-        if !known.as_ref().is_some_and(|known| Arc::ptr_eq(known, latest)) {
-            self.has_changes |= latest.auto_leave() || !latest.is_voter(server.id);
-            *known = Some(Arc::clone(latest));
-        }
-        Ok(())
+        self.check(look)
     }
 
     fn exercised(&self) -> u64 {

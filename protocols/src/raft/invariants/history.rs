@@ -1,12 +1,10 @@
 //! Linearizability of a Raft cluster. The search is exponential in the number of commands with an
 //! unknown outcome, so it first tries the outcomes that they had in the log.
 
-use std::collections::BTreeMap;
-
 use history_checkers::Model;
 use sim_engine::{
     Delivery, End, Ended, Ending, EventId, History, Invariant, Look, Meaning, NodeId,
-    OperationRecord, Reads, Violation,
+    OperationRecord, Reads, VecMap, Violation,
 };
 
 use super::leases::{DRIFT, Promises};
@@ -17,7 +15,7 @@ use crate::raft::message::Message;
 use crate::raft::{RaftNode, topics};
 
 /// A request of a client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug)]
 struct Command {
     session: u64,
     seq: u64,
@@ -34,7 +32,8 @@ struct Origin {
 #[derive(Clone, Debug)]
 pub(super) struct LinearizableLog {
     check: LinearizableHistory,
-    origins: BTreeMap<Command, Origin>,
+    /// By session and sequence number.
+    origins: VecMap<u64, VecMap<u64, Origin>>,
     /// The first execution of each command, in the order of the log.
     executed: Vec<(Command, EventId)>,
     applied: u64,
@@ -47,7 +46,7 @@ impl Default for LinearizableLog {
     fn default() -> Self {
         Self {
             check: LinearizableHistory::new(Model::Store, REFUSALS),
-            origins: BTreeMap::new(),
+            origins: VecMap::new(),
             executed: Vec::new(),
             applied: 0,
             promises: Promises::default(),
@@ -65,13 +64,22 @@ fn end_with(record: &mut OperationRecord, event: EventId, ending: Ending) {
 }
 
 impl LinearizableLog {
+    fn note_requests(&mut self, look: &Look<'_, RaftNode>) {
+        for (sent, _, message) in look.sent() {
+            if let Message::ClientRequest { session, seq, .. } = *message {
+                let of_session = self.origins.entry(session).or_default();
+                of_session.entry(seq).or_insert(Origin { client: look.node, sent });
+            }
+        }
+    }
+
     /// The operation that led to a command.
     fn record_of<'h>(
         &self,
         command: Command,
         history: &'h mut History,
     ) -> Option<&'h mut OperationRecord> {
-        let origin = self.origins.get(&command)?;
+        let origin = self.origins.get(&command.session)?.get(&command.seq)?;
         let before = history.operations.partition_point(|record| record.invoked < origin.sent);
         history.operations[..before].iter_mut().rfind(|record| record.client == origin.client)
     }
@@ -111,16 +119,17 @@ impl Invariant<RaftNode> for LinearizableLog {
         true
     }
 
+    fn deliveries(&self, config: &RaftConfig) -> Reads {
+        Promises::deliveries(config)
+    }
+
     fn delivered(&mut self, delivery: &Delivery<'_, RaftNode>) {
         self.promises.record(delivery);
     }
 
     fn look(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
-        for (sent, _, message) in look.sent() {
-            if let Message::ClientRequest { session, seq, .. } = *message {
-                let origin = Origin { client: look.node, sent };
-                self.origins.entry(Command { session, seq }).or_insert(origin);
-            }
+        if look.has(Reads::messages(topics::REQUESTS)) {
+            self.note_requests(look);
         }
         for (event, fact) in look.facts() {
             match *fact {

@@ -1,10 +1,9 @@
 //! Leases that outlast their promises because clocks drift (dissertation 6.4.1).
 
-use sim_engine::{Delivery, Instant, Look, NodeId};
+use sim_engine::{Delivery, Instant, Look, NodeId, Reads, VecMap};
 
-use crate::raft::RaftNode;
-use crate::raft::config::Reads;
-use crate::vec_map::VecMap;
+use crate::raft::config::{self, RaftConfig};
+use crate::raft::{RaftNode, topics};
 
 /// Why a read during such a lease may be stale.
 pub(super) const DRIFT: &str = "clocks drift by more than the lease allows (dissertation 6.4.1)";
@@ -27,10 +26,19 @@ struct Promise {
 }
 
 impl Promises {
+    /// The messages that [`record`](Self::record) needs.
+    pub(super) fn deliveries(config: &RaftConfig) -> Reads {
+        if config.reads == config::Reads::Lease {
+            Reads::messages(topics::TERMS)
+        } else {
+            Reads::NOTHING
+        }
+    }
+
     /// Records the promise that a follower makes by accepting this message, if reads rely on it.
     #[inline]
     pub(super) fn record(&mut self, delivery: &Delivery<'_, RaftNode>) {
-        if delivery.config().reads == Reads::Lease {
+        if delivery.config().reads == config::Reads::Lease {
             self.record_promise(delivery);
         }
     }

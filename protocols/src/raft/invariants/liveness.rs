@@ -250,10 +250,12 @@ impl Invariant<RaftNode> for FollowersCatchUp {
     }
 
     fn look(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
-        for (_, fact) in look.facts() {
-            if let Fact::Committed { index, .. } = fact {
-                self.committed = self.committed.max(*index);
-                self.has_committed = true;
+        if look.has(Reads::facts(topics::COMMITS)) {
+            for (_, fact) in look.facts() {
+                if let Fact::Committed { index, .. } = fact {
+                    self.committed = self.committed.max(*index);
+                    self.has_committed = true;
+                }
             }
         }
         if self.watch.is_on() {

@@ -103,6 +103,10 @@ impl Invariant<RaftNode> for IsolatedLeaderStepsDown {
         true
     }
 
+    fn deliveries(&self, config: &RaftConfig) -> Reads {
+        if config.check_quorum { Reads::messages(topics::ANSWERS) } else { Reads::NOTHING }
+    }
+
     fn delivered(&mut self, delivery: &Delivery<'_, RaftNode>) {
         if let Some(Some(led)) = self.leaders.get_mut(delivery.to.index())
             && delivery.message.reply_term() == Some(led.term)

@@ -1,9 +1,8 @@
 //! Invariants of reads without log entries.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{
-    Delivery, EventId, Evidence, Invariant, Look, Meaning, NodeId, Operation, Reads, Violation,
+    Delivery, EventId, Evidence, Invariant, Look, Meaning, NodeId, Operation, Reads, VecMap,
+    Violation,
 };
 
 use super::leases::{DRIFT, Promises};
@@ -19,7 +18,7 @@ pub(super) struct NoStaleReads {
     /// The commit of the highest index.
     committed: Option<Commit>,
     /// The latest read of each session: its sequence number, and `committed` when it was sent.
-    requested: BTreeMap<u64, (u64, Option<Commit>)>,
+    requested: VecMap<u64, (u64, Option<Commit>)>,
     promises: Promises,
     exercised: u64,
     evidence: Vec<Meaning>,
@@ -43,6 +42,10 @@ impl Invariant<RaftNode> for NoStaleReads {
 
     fn reads_deliveries(&self) -> bool {
         true
+    }
+
+    fn deliveries(&self, config: &RaftConfig) -> Reads {
+        Promises::deliveries(config)
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RaftNode>) {

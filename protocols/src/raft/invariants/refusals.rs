@@ -3,7 +3,7 @@
 
 use sim_engine::{
     Delivery, Duration, EventId, Instant, Invariant, InvariantInfo, Look, Moment, NodeId, Reads,
-    Violation,
+    VecMap, Violation,
 };
 
 use super::contacts::{Contacts, keeps_time, timeouts_before};
@@ -15,7 +15,6 @@ use crate::raft::facts::{Fact, Upkeep};
 use crate::raft::message::Message;
 use crate::raft::roles::RaftRole;
 use crate::raft::server::{HEALTH_INTERVAL, Role, TOO_FEW_STARTED, UNHEALTHY};
-use crate::vec_map::VecMap;
 
 /// With CheckQuorum, a follower that has a leader ignores candidates (dissertation 4.2.3).
 #[derive(Clone, Debug, Default)]
@@ -72,6 +71,10 @@ impl Invariant<RaftNode> for LeaderIsKept {
 
     fn reads_deliveries(&self) -> bool {
         true
+    }
+
+    fn deliveries(&self, config: &RaftConfig) -> Reads {
+        if config.check_quorum { Reads::MESSAGES } else { Reads::NOTHING }
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RaftNode>) {
@@ -172,6 +175,10 @@ impl Invariant<RaftNode> for RefusalsHaveCause {
 
     fn reads_deliveries(&self) -> bool {
         true
+    }
+
+    fn deliveries(&self, config: &RaftConfig) -> Reads {
+        if config.etcd_server { Reads::MESSAGES } else { Reads::NOTHING }
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RaftNode>) {

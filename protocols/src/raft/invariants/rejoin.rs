@@ -113,6 +113,10 @@ impl Invariant<RaftNode> for NoDisruptiveRejoin {
         true
     }
 
+    fn deliveries(&self, config: &RaftConfig) -> Reads {
+        if is_checked(config) { Reads::messages(topics::TERMS) } else { Reads::NOTHING }
+    }
+
     fn delivered(&mut self, delivery: &Delivery<'_, RaftNode>) {
         let Delivery { from, to, message, at, .. } = *delivery;
         if !is_checked(delivery.config()) {

@@ -46,6 +46,10 @@ impl Invariant<RaftNode> for Monotonicity {
         true
     }
 
+    fn deliveries(&self, _: &RaftConfig) -> Reads {
+        Reads::messages(topics::VOTE_REPLIES)
+    }
+
     fn delivered(&mut self, delivery: &Delivery<'_, RaftNode>) {
         let (Message::RequestVoteReply(vote) | Message::PreVoteReply(vote)) = delivery.message
         else {

@@ -188,7 +188,9 @@ impl Server {
         }
         self.raise_commit(cx, commit, out);
         // A repeated message must not append its entries twice (§5.5).
-        entries.drain(..known);
+        if known > 0 {
+            entries.drain(..known);
+        }
         if !entries.is_empty() {
             assert_eq!(self.durable.log.last_index(), keep, "entries keep the leader's indexes");
             out.persist(&mut self.durable, Delta::Append(entries));

@@ -1,9 +1,8 @@
 //! The connections of an etcd server to its peers, as far as messages show them.
 
-use sim_engine::{Duration, Instant, NodeId};
+use sim_engine::{Duration, Instant, NodeId, VecMap};
 
 use super::Cx;
-use crate::vec_map::VecMap;
 
 /// The number of heartbeats without a reply after which a connection counts as lost.
 const MISSED_HEARTBEATS: u64 = 3;

@@ -32,6 +32,7 @@ use std::sync::Arc;
 
 use sim_engine::{
     Duration, Effects, Event, Instant, NodeId, Operation, RoleClass, Standing, StepContext, Ticket,
+    VecMap,
 };
 
 use self::leader::Leader;
@@ -44,7 +45,6 @@ use crate::raft::mutants::{FORGETS_COMMIT, TERM_NOT_DURABLE, WRITES_AFTER_FAILUR
 use crate::raft::roles::Alarm;
 use crate::raft::state::{Delta, Durable, Incoming, Membership, Payload};
 use crate::raft::state::{apply, restore};
-use crate::vec_map::VecMap;
 
 /// A server.
 ///

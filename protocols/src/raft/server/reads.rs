@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use sim_engine::{Instant, Key, NodeId};
+use sim_engine::{Instant, Key, NodeId, VecMap};
 
 use super::{Cx, Leader, Out, RequestId, Role, Server};
 use crate::kit::{Answer, Machine};
@@ -12,7 +12,6 @@ use crate::raft::message::{Message, ReadId};
 use crate::raft::mutants::{
     LEASE_AFTER_TIMEOUT_NOW, LOCAL_READ, NO_NOOP_READ, READ_ID_REUSE, VOTES_IN_LEASE,
 };
-use crate::vec_map::VecMap;
 
 /// A pending read of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -187,7 +187,7 @@ fn is_in_effect(look: &Look<'_, RedisNode>, server: &Server, command: &Admin) ->
         Admin::ReplicaofNoOne {} => followed.is_none(),
         Admin::Line(AdminLine { order: Order::Configure(changes), .. }) => {
             let config = own_config(look);
-            changes.apply(&config) == Ok(config)
+            changes.apply(&config) == Ok(*config)
         }
         Admin::Line(AdminLine { order: Order::Pause(paused, wanted), .. }) => {
             let is_long_enough = look.facts().any(|(_, fact)| match fact {

@@ -1,6 +1,8 @@
 //! Replicas have the data of their masters.
 
-use sim_engine::{EventId, Evidence, Invariant, Key, Look, Meaning, NodeId, Reads, Violation};
+use sim_engine::{
+    EventId, Evidence, Invariant, Key, Look, Meaning, NodeId, Reads, VecMap, Violation,
+};
 
 use super::{server, slot, stepped};
 use crate::redis::RedisNode;
@@ -8,7 +10,6 @@ use crate::redis::config::RedisConfig;
 use crate::redis::roles::RedisRole;
 use crate::redis::server::Server;
 use crate::redis::state::{Entry, Keyspace, Position, ReplicationId};
-use crate::vec_map::VecMap;
 
 /// Servers at the same position have the same data.
 #[derive(Clone, Debug, Default)]

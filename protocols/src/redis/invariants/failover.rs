@@ -1,12 +1,11 @@
 //! `FAILOVER` is refused only for a cause, and hands over to its target (`failoverCommand`).
 
-use sim_engine::{Duration, Instant, Look, Moment, NodeId, Violation};
+use sim_engine::{Duration, Instant, Look, Moment, NodeId, VecMap, Violation};
 
 use super::stepped;
 use crate::redis::admin::Admin;
 use crate::redis::facts::is_reply_to;
 use crate::redis::{Fact, ProcessFact, RedisNode};
-use crate::vec_map::VecMap;
 
 /// What the commands and the facts of a server show since its start.
 #[derive(Clone, Debug, Default)]

@@ -1,7 +1,7 @@
 //! Which writes the data of a server contains.
 
 use crate::redis::state::{Position, ReplicationId};
-use crate::vec_map::VecMap;
+use sim_engine::VecMap;
 
 /// A state of the data in a history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -91,10 +91,10 @@ impl Holder {
         histories: &mut Histories,
     ) -> Option<Cause> {
         let now = Seen::of(server);
-        let before = self.seen.replace(now);
-        if before == Some(now) {
+        if self.seen == Some(now) {
             return None;
         }
+        let before = self.seen.replace(now);
         let saved = || saved_version(server, histories);
         let earlier = if look.moment == Moment::Boot { saved() } else { self.version };
         let is_reset = before.is_some_and(|before| before.resets != now.resets);
@@ -103,7 +103,9 @@ impl Holder {
         self.version = if now.is_loading {
             saved()
         } else {
-            histories.begin(now.position, earlier.map(|version| origin(server, version)));
+            if before.is_none_or(|it| it.is_loading || it.position.id != now.position.id) {
+                histories.begin(now.position, earlier.map(|version| origin(server, version)));
+            }
             let has_changed = before.is_some_and(|before| before.digest != now.digest);
             if has_changed && !now.is_streamed && server.master().is_none() {
                 histories.change(now.position.id, now.digest);

@@ -1,18 +1,17 @@
 //! What `min-replicas-to-write` guarantees.
 
-use sim_engine::{Delivery, Duration, Instant, Invariant, Look, NodeId, Reads, Violation};
+use sim_engine::{Delivery, Duration, Instant, Invariant, Look, NodeId, Reads, VecMap, Violation};
 
 use super::{overflowed_replicas, own_config, slot, stepped};
 use crate::redis::RedisNode;
 use crate::redis::admin::Admin;
 use crate::redis::config::RedisConfig;
 use crate::redis::facts::Fact;
-use crate::redis::message::Message;
+use crate::redis::message::{COMMANDS, Message, REPLICATION};
 use crate::redis::roles::RedisRole;
 use crate::redis::server::Replica;
 use crate::redis::state::cluster::CommandLine;
 use crate::redis::state::{Command, Reply};
-use crate::vec_map::VecMap;
 
 /// The time between two counts of the replicas, and the rounding of lags to whole seconds.
 const COUNT_AGE: Duration = Duration::secs(2);
@@ -67,6 +66,10 @@ impl Invariant<RedisNode> for BoundedLag {
         true
     }
 
+    fn deliveries(&self, _: &RedisConfig) -> Reads {
+        Reads::messages(COMMANDS.and(REPLICATION))
+    }
+
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         match delivery.message {
             Message::Ack(_) | Message::Newline | Message::Psync { .. } => {
@@ -102,8 +105,8 @@ impl Invariant<RedisNode> for BoundedLag {
             activity.since = look.at;
         }
         activity.last = look.at;
-        for (_, replica, message) in look.sent() {
-            if let Message::Rdb(_) = message {
+        if look.has(Reads::messages(REPLICATION)) {
+            for (_, replica, _) in look.sent().filter(|(.., it)| matches!(it, Message::Rdb(_))) {
                 activity.contacts.insert(replica, look.machine(look.node).time_of_day);
             }
         }
@@ -120,6 +123,9 @@ impl Invariant<RedisNode> for BoundedLag {
             return Ok(());
         };
         let config = own_config(look);
+        if config.min_replicas_to_write == 0 || config.min_replicas_max_lag == Duration::ZERO {
+            return Ok(());
+        }
         let limit = config.min_replicas_max_lag + COUNT_AGE;
         let machine = look.machine(look.node);
         // The count is older than a jump of the clock, and a blocked server reads messages late.
@@ -128,8 +134,7 @@ impl Invariant<RedisNode> for BoundedLag {
         ));
         let was_blocked =
             server.last_delay().is_some_and(|at| machine.monotonic.since(at) <= limit);
-        let is_off = config.min_replicas_to_write == 0 || limit == COUNT_AGE;
-        if is_off || has_jumped || was_blocked {
+        if has_jumped || was_blocked {
             return Ok(());
         }
         self.exercised += 1;

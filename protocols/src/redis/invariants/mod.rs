@@ -36,6 +36,8 @@ pub use self_reported::WaitMeansExecuted;
 pub(super) use service::config_of;
 pub use synchronization::{NoNeedlessFullSync, NoSyncWithoutMaster};
 
+use std::borrow::Cow;
+
 use sim_engine::{Effect, EventId, Invariant, InvariantInfo, InvariantKind, LinkId, Look, NodeId};
 
 use super::roles::Port;
@@ -144,8 +146,12 @@ fn stepped<'a>(look: &Look<'a, RedisNode>) -> Option<&'a Server> {
 }
 
 /// Returns the settings of the node that processed the step.
-pub(super) fn own_config(look: &Look<'_, RedisNode>) -> RedisConfig {
-    look.config().of_node(&look.node_list().node_spec(look.node).role, look.memory(look.node))
+pub(super) fn own_config<'a>(look: &Look<'a, RedisNode>) -> Cow<'a, RedisConfig> {
+    let system = look.config();
+    match look.memory(look.node).and_then(RedisNode::server) {
+        Some(instance) => Cow::Borrowed(instance.own_config().map_or(system, AsRef::as_ref)),
+        None => Cow::Owned(system.of_node(&look.node_list().node_spec(look.node).role, None)),
+    }
 }
 
 /// Returns the value for a node in a list that grows as needed.

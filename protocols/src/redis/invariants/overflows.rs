@@ -1,6 +1,6 @@
 //! A full synchronization that never ends, because the output buffer overflows during each attempt.
 
-use sim_engine::{Instant, Look, NodeId, Reads, Recovery};
+use sim_engine::{Instant, Look, NodeId, Reads, Recovery, VecMap};
 
 use super::catch_up::{
     SNAPSHOT_MIN, Unconnected, snapshot_time, synchronization_time, unconnected,
@@ -8,7 +8,6 @@ use super::catch_up::{
 use super::overflowed_replicas;
 use crate::kit::Precondition;
 use crate::redis::RedisNode;
-use crate::vec_map::VecMap;
 
 const SYNC_LOOP: &str = "the writes during a snapshot exceed client-output-buffer-limit, so each \
                          full synchronization is dropped and begins again";

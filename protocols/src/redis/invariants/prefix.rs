@@ -1,8 +1,8 @@
 //! The stream of a replica is a prefix of that of its master.
 
-use std::collections::BTreeMap;
-
-use sim_engine::{EventId, Evidence, Invariant, Look, Meaning, Moment, NodeId, Reads, Violation};
+use sim_engine::{
+    EventId, Evidence, Invariant, Look, Meaning, Moment, NodeId, Reads, VecMap, Violation,
+};
 
 use super::{slot, stepped};
 use crate::redis::RedisNode;
@@ -12,7 +12,6 @@ use crate::redis::message::Message;
 use crate::redis::roles::RedisRole;
 use crate::redis::server::Server;
 use crate::redis::state::{Entry, Position, ReplicationId};
-use crate::vec_map::VecMap;
 
 /// No replica is ahead of the master that wrote its history, and it has executed the command that
 /// this master wrote at each offset.
@@ -105,7 +104,7 @@ impl ReplicationPrefix {
             progress.interrupted = Some(id);
         }
         let stream = self.streams.entry(id).or_default();
-        let mut sent = BTreeMap::new();
+        let mut sent = VecMap::new();
         for (_, replica, message) in look.sent() {
             if let Message::Stream(entry) = message {
                 let end = sent.entry(replica).or_insert(offset);

@@ -1,6 +1,6 @@
 //! The decision between a partial and a full synchronization.
 
-use sim_engine::{EventId, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation};
+use sim_engine::{EventId, InvariantInfo, InvariantKind, Look, NodeId, Reads, VecMap, Violation};
 
 use super::emitter;
 use crate::kit::{Checked, FactInvariant};
@@ -8,7 +8,6 @@ use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::facts::{Fact, HISTORY, SYNC};
 use crate::redis::state::{Position, ReplicationId};
-use crate::vec_map::VecMap;
 
 /// A replica whose missing bytes are in the backlog gets these, and no snapshot.
 #[derive(Debug, Default)]

@@ -1,16 +1,17 @@
 //! What `WAIT` guarantees.
 
 use sim_engine::{
-    Delivery, EventId, Invariant, InvariantInfo, InvariantKind, Look, Moment, NodeId, Violation,
+    Delivery, EventId, Invariant, InvariantInfo, InvariantKind, Look, Moment, NodeId, Reads,
+    VecMap, Violation,
 };
 
 use super::{server, slot, stepped};
 use crate::redis::RedisNode;
-use crate::redis::message::Message;
+use crate::redis::config::RedisConfig;
+use crate::redis::message::{COMMANDS, CONFIRMATIONS, Message, REPLICATION};
 use crate::redis::roles::RedisRole;
 use crate::redis::server::Server;
 use crate::redis::state::{Command, Position, ReplicationId, Reply};
-use crate::vec_map::VecMap;
 
 pub(super) const WAIT_MEANS_EXECUTED: InvariantInfo = InvariantInfo {
     name: "wait-means-executed",
@@ -109,6 +110,10 @@ impl Invariant<RedisNode> for WaitReplies {
         true
     }
 
+    fn deliveries(&self, _: &RedisConfig) -> Reads {
+        Reads::messages(COMMANDS.and(REPLICATION))
+    }
+
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         let Delivery { event, from, to, .. } = *delivery;
         match delivery.message {
@@ -147,7 +152,7 @@ impl Invariant<RedisNode> for WaitReplies {
             evidence.position = None;
         }
         evidence.advance(server.position(), look.event);
-        self.check(look, server)
+        if look.has(Reads::messages(CONFIRMATIONS)) { self.check(look, server) } else { Ok(()) }
     }
 
     fn exercised(&self) -> u64 {

@@ -1,6 +1,6 @@
 //! ODOWN, and the election of the Sentinel that executes a failover.
 
-use sim_engine::{Duration, Instant, NodeId};
+use sim_engine::{Duration, Instant, NodeId, VecMap};
 
 use super::Sentinel;
 use super::failover::{Phase, random_delay};
@@ -16,7 +16,6 @@ use crate::redis::facts::Fact;
 use crate::redis::obstacles::Obstacle;
 use crate::redis::state::{Command, Query, Reply};
 use crate::redis::{Cx, Out, waits};
-use crate::vec_map::VecMap;
 
 /// The time between two questions to the same Sentinel.
 const ASK_PERIOD: Duration = Duration::secs(1);

@@ -1,7 +1,5 @@
 //! The instances that a Sentinel monitors: their links, what `INFO` returned, and SDOWN.
 
-use std::sync::Arc;
-
 use sim_engine::{Duration, Instant, NodeId, NodeList};
 
 use super::link::{Link, number};
@@ -73,7 +71,7 @@ pub(super) struct Tick<'a> {
     pub(super) config: &'a SentinelConfig,
     pub(super) node_list: &'a NodeList<RedisRole>,
     pub(super) master: NodeId,
-    pub(super) hello: Arc<Hello>,
+    pub(super) hello: Hello,
     /// Whether replicas are to send `INFO` more often.
     pub(super) is_urgent: bool,
     /// Whether the Sentinel decides nothing.
@@ -127,7 +125,22 @@ impl Monitored {
     }
 
     /// Does the periodic work for the instance.
+    #[inline]
     pub(super) fn on_tick(&mut self, tick: &Tick<'_>, out: &mut Out) {
+        let is_doubtful_master = self.kind == SubjectKind::Master
+            && (!self.info.is_master || self.rebooted_at.is_some());
+        if !self.link.is_idle(tick)
+            || self.is_down()
+            || is_doubtful_master
+            || self.is_info_due(tick)
+        {
+            self.monitor(tick, out);
+        }
+    }
+
+    /// Most ticks need none of this, so it stays out of line.
+    #[inline(never)]
+    fn monitor(&mut self, tick: &Tick<'_>, out: &mut Out) {
         let now = tick.now;
         let down_after = tick.config.down_after;
         self.link.reconnect(tick, out);
@@ -170,6 +183,7 @@ impl Monitored {
         }
     }
 
+    #[inline]
     fn is_info_due(&self, tick: &Tick<'_>) -> bool {
         let lacks_master =
             self.info.is_unsynchronized || self.info.link_down_for > Some(Duration::ZERO);

@@ -119,6 +119,25 @@ impl Link {
         self.last_ping.is_none() && !self.is_known_old
     }
 
+    /// Returns `true` if the connections work, and neither a ping nor a hello message is due.
+    #[inline]
+    pub(super) fn is_idle(&self, tick: &Tick<'_>) -> bool {
+        self.is_connected()
+            && self.unanswered_since.is_none()
+            && self.unanswered_for(tick.now) <= tick.config.down_after.min(PING_PERIOD)
+            && !self.is_hello_due(tick.now)
+            && !self.misses_hellos(tick.now)
+    }
+
+    fn is_hello_due(&self, now: Instant) -> bool {
+        self.published_at.is_none_or(|at| now.since(at) > HELLO_PERIOD)
+    }
+
+    /// The own hello messages return on the subscription, so a working one is never silent.
+    fn misses_hellos(&self, now: Instant) -> bool {
+        self.subscribes && now.since(self.heard_at) > HELLO_PERIOD.times(3)
+    }
+
     /// Opens missing connections, at most once a second.
     pub(super) fn reconnect(&mut self, tick: &Tick<'_>, out: &mut Out) {
         let now = tick.now;
@@ -165,8 +184,8 @@ impl Link {
         {
             self.ping(now, out);
         }
-        if self.published_at.is_none_or(|at| now.since(at) > HELLO_PERIOD) {
-            self.send(number::HELLO, Command::Publish(Arc::clone(&tick.hello)), out);
+        if self.is_hello_due(now) {
+            self.send(number::HELLO, Command::Publish(Arc::new(tick.hello)), out);
         }
     }
 
@@ -250,8 +269,7 @@ impl Link {
             self.pending = 0;
             out.close(LinkId::dialed(self.node, Port::Commands));
         }
-        // The own hello messages return on this connection, so a working one is never silent.
-        if is_old(&self.subscription) && now.since(self.heard_at) > HELLO_PERIOD.times(3) {
+        if is_old(&self.subscription) && self.misses_hellos(now) {
             self.subscription = None;
             out.close(LinkId::dialed(self.node, Port::Subscription));
         }

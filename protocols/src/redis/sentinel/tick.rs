@@ -1,7 +1,5 @@
 //! The periodic work, 10 to 19 times a second. All decisions are made here.
 
-use std::sync::Arc;
-
 use sim_engine::{Duration, Instant};
 
 use super::Sentinel;
@@ -34,7 +32,7 @@ impl Sentinel {
             config: &cx.config().sentinel,
             node_list: cx.node_list(),
             master: self.master.node,
-            hello: Arc::new(self.hello(cx)),
+            hello: self.hello(cx),
             is_urgent: false,
             is_tilt: self.tilt_since.is_some(),
             ended_tilt,

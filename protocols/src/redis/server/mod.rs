@@ -36,7 +36,7 @@ pub(super) use snapshots::RETRY_DELAY;
 
 use std::sync::Arc;
 
-use sim_engine::{Event, Instant, LinkId, NodeId};
+use sim_engine::{Event, Instant, LinkId, NodeId, VecMap};
 
 use self::append_only::AppendOnly;
 use self::blocking::Blocking;
@@ -55,7 +55,6 @@ use crate::redis::state::{
     Backlog, Command, Disk, Entry, Keyspace, Position, Rdb, ReplicaState, ReplicationId,
 };
 use crate::redis::{Cx, EventOf, Out};
-use crate::vec_map::VecMap;
 
 /// A server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -264,7 +263,7 @@ impl Server {
             }
             out.transmit(replica.link(), Message::Stream(entry.clone()));
         }
-        backlog.push(entry, cx.config().repl_backlog_size, needed);
+        backlog.push_measured(entry, bytes, cx.config().repl_backlog_size, needed);
         if needed.is_some() {
             self.check_buffers(cx, out);
         }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_engine::Duration;
+use sim_engine::{Duration, VecMap};
 
 use super::append_only::AppendOnly;
 use super::blocking::Blocking;
@@ -17,7 +17,6 @@ use crate::redis::process::ProcessFact;
 use crate::redis::roles::{RedisRole, ServerSettings, Timer};
 use crate::redis::state::{Backlog, Disk, Position, ReplicationId};
 use crate::redis::{Cx, Out};
-use crate::vec_map::VecMap;
 
 /// A shorter load ends before the server processes its first command.
 const LOADING_MIN: Duration = Duration::millis(10);

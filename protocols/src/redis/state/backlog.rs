@@ -48,7 +48,19 @@ impl Backlog {
     /// Appends a command. Releases the blocks that are neither within `size` nor, from the offset
     /// `needed` on, needed by a replica.
     pub fn push(&mut self, entry: Entry, size: u64, needed: Option<u64>) {
-        self.last += entry.bytes();
+        let bytes = entry.bytes();
+        self.push_measured(entry, bytes, size, needed);
+    }
+
+    /// The same for a command whose length is known.
+    pub(in crate::redis) fn push_measured(
+        &mut self,
+        entry: Entry,
+        bytes: u64,
+        size: u64,
+        needed: Option<u64>,
+    ) {
+        self.last += bytes;
         if entry.is_write() {
             self.writes.push_back(self.last);
         }

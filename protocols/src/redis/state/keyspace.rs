@@ -116,6 +116,8 @@ impl Keyspace {
         self.count(key, &item, true);
         if let Some(old) = self.items.insert(key, item) {
             self.count(key, &old, false);
+        } else {
+            self.bytes += size(key);
         }
     }
 
@@ -124,6 +126,7 @@ impl Keyspace {
         let old = self.items.remove(&key);
         if let Some(old) = &old {
             self.count(key, old, false);
+            self.bytes -= size(key);
         }
         old.is_some()
     }
@@ -132,7 +135,7 @@ impl Keyspace {
         let mut hasher = DigestHasher::default();
         (key, item).hash(&mut hasher);
         let digest = hasher.finish();
-        let bytes = u64::from(item.value.bytes) + size(key);
+        let bytes = u64::from(item.value.bytes);
         let expiring = u64::from(item.expires_at.is_some());
         if is_added {
             self.digest = self.digest.wrapping_add(digest);

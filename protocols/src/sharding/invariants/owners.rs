@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Instant, Invariant, InvariantInfo, Key, Look, NodeId, Reads, Violation};
+use sim_engine::{Instant, Invariant, InvariantInfo, Key, Look, NodeId, Reads, VecMap, Violation};
 
 use super::ALL_COPIES_FAILED;
 use super::write_offs::WriteOffs;
@@ -12,7 +12,6 @@ use crate::sharding::admin::Admin;
 use crate::sharding::config::ShardingConfig;
 use crate::sharding::roles::coordinator;
 use crate::sharding::state::{Change, Plan};
-use crate::vec_map::VecMap;
 
 pub(super) const INFO: InvariantInfo = safety(
     "keys-at-owners",

@@ -1,8 +1,6 @@
 //! A table from shards to servers. A shard is a bucket, a slot, a range or a replica group.
 
-use std::collections::BTreeMap;
-
-use sim_engine::NodeId;
+use sim_engine::{NodeId, VecMap};
 
 use crate::kit::{to_u64, uniform_hash};
 
@@ -14,7 +12,7 @@ pub(super) struct Table {
 }
 
 /// The number of shards of each server.
-type Loads = BTreeMap<NodeId, usize>;
+type Loads = VecMap<NodeId, usize>;
 
 /// The entries of a member while a new one receives its share.
 #[derive(Default)]
@@ -66,7 +64,7 @@ impl Table {
 
     /// Moves an equal share of whole shards from the most loaded members to a new one.
     pub(super) fn add(&mut self, new: NodeId, members: &[NodeId]) {
-        let mut held = BTreeMap::<_, Holding>::new();
+        let mut held = VecMap::<_, Holding>::new();
         for (at, owner) in self.owners.iter().enumerate() {
             let holding = held.entry(*owner).or_default();
             holding.load += 1;

@@ -3,11 +3,10 @@
 use std::collections::BTreeSet;
 
 use sim_engine::{
-    Delivery, Duration, EventId, Instant, Invariant, Look, Moment, NodeId, Violation,
+    Delivery, Duration, EventId, Instant, Invariant, Look, Moment, NodeId, VecMap, Violation,
 };
 
 use super::{ONLY_MASTERS_ADVERTISE, TAKEOVER_ON_TIME, has_address};
-use crate::vec_map::VecMap;
 use crate::vrrp::VrrpNode;
 use crate::vrrp::config::{RESIGNS, VrrpConfig};
 use crate::vrrp::message::{Fact, Message};

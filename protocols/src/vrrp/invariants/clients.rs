@@ -1,9 +1,8 @@
 //! Clients send to the machine that has the address.
 
-use sim_engine::{Delivery, EventId, Instant, Invariant, Look, NodeId, Violation};
+use sim_engine::{Delivery, EventId, Instant, Invariant, Look, NodeId, VecMap, Violation};
 
 use super::{CLIENTS_FOLLOW_MASTER, has_address};
-use crate::vec_map::VecMap;
 use crate::vrrp::VrrpNode;
 use crate::vrrp::config::RESIGNS;
 use crate::vrrp::message::Message;

@@ -1,11 +1,12 @@
 //! One router advertises at the end of a recovery, and it is the right one.
 
-use sim_engine::{EventId, Instant, Invariant, Look, NodeId, Phase, Reads, Recovery, Violation};
+use sim_engine::{
+    EventId, Instant, Invariant, Look, NodeId, Phase, Reads, Recovery, VecMap, Violation,
+};
 
 use super::{ONE_MASTER, disturbance, election_time, hosts};
 use crate::kit::time_bounds::Delays;
 use crate::kit::{RecoveringService, RecoveryWatch, too_slow};
-use crate::vec_map::VecMap;
 use crate::vrrp::VrrpNode;
 use crate::vrrp::config::VrrpConfig;
 use crate::vrrp::message::Fact;

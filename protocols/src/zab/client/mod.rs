@@ -5,7 +5,7 @@ mod timing;
 
 use std::collections::{BTreeSet, VecDeque};
 
-use sim_engine::{Duration, Ending, Event, Instant, LinkId, NodeId, Operation, Row};
+use sim_engine::{Duration, Ending, Event, Instant, LinkId, NodeId, Operation, Row, VecMap};
 
 use crate::kit::{Answer, ClientOptions, Cx, EventOf, Next, Out, Pending, Router};
 use crate::zab::facts::Fact;
@@ -14,8 +14,6 @@ use crate::zab::roles::{Alarm, ClientSettings, Ensemble, Port, Reconnect};
 use crate::zab::server::Server;
 use crate::zab::state::{Call, Outcome, Path, SESSION_EXPIRED, Session, Watch, WatchKind, Zxid};
 use commands::Issued;
-
-use crate::vec_map::VecMap;
 
 const CONNECTION_LOSS: &str = "connection loss";
 

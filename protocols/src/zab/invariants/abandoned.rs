@@ -1,13 +1,13 @@
 //! A session ends when its client has been silent for its timeout.
 
 use sim_engine::{
-    Delivery, Instant, Invariant, InvariantInfo, Look, NodeId, Phase, Reads, Recovery, Violation,
+    Delivery, Instant, Invariant, InvariantInfo, Look, NodeId, Phase, Reads, Recovery, VecMap,
+    Violation,
 };
 
 use super::expiry::session_of;
 use super::followers::Followers;
 use crate::kit::{RecoveryWatch, liveness, round_trip};
-use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;

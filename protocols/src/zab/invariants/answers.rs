@@ -3,12 +3,11 @@
 
 use sim_engine::{
     Delivery, Duration, EventId, Instant, Invariant, InvariantInfo, Look, NodeId, Phase, Recovery,
-    Violation,
+    VecMap, Violation,
 };
 
 use super::dirty::DIRTY_SNAPSHOT;
 use crate::kit::{RecoveryWatch, liveness, round_trip};
-use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;

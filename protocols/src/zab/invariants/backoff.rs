@@ -3,11 +3,10 @@
 //! Kernels repeat lost segments, and servers their votes (`FastLeaderElection.lookForLeader`), at
 //! doubling intervals. After a long outage, either can outlast a recovery.
 
-use sim_engine::{Duration, Instant, Look, NodeId, Phase, Recovery};
+use sim_engine::{Duration, Instant, Look, NodeId, Phase, Recovery, VecMap};
 
 use super::timing::{client_pauses, establishment_time};
 use crate::kit::too_slow;
-use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::facts::Fact;
 use crate::zab::roles::Ensemble;

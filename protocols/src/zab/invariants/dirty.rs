@@ -6,10 +6,9 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Delivery, EventId, Invariant, Look, Meaning, NodeId, Reads, Violation};
+use sim_engine::{Delivery, EventId, Invariant, Look, Meaning, NodeId, Reads, VecMap, Violation};
 
 use crate::kit::FactInvariant;
-use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::message::Message;

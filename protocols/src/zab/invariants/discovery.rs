@@ -3,11 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Delivery, EventId, InvariantInfo, Look, NodeId, Reads, Violation};
+use sim_engine::{Delivery, EventId, InvariantInfo, Look, NodeId, Reads, VecMap, Violation};
 
 use super::epochs::EpochOrder;
 use crate::kit::{Checked, FactInvariant};
-use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, Evidence, InvariantInfo, Look, Meaning, NodeId, Reads, Violation};
+use sim_engine::{
+    EventId, Evidence, InvariantInfo, Look, Meaning, NodeId, Reads, VecMap, Violation,
+};
 
 use super::info;
 use crate::kit::{Checked, FactInvariant};
@@ -16,7 +18,7 @@ use crate::zab::topics::{COMMITS, ROLES};
 #[derive(Debug, Default)]
 pub struct EpochOrder {
     /// Accepted and current epoch of each server, and the event.
-    seen: BTreeMap<NodeId, (u64, u64, EventId)>,
+    seen: VecMap<NodeId, (u64, u64, EventId)>,
 }
 
 impl FactInvariant<ZabNode> for EpochOrder {

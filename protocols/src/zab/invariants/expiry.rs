@@ -1,10 +1,9 @@
 //! The end of a session: only at the request of its client, or after its timeout of silence.
 
-use sim_engine::{Delivery, EventId, Instant, Invariant, Look, NodeId, Reads, Violation};
+use sim_engine::{Delivery, EventId, Instant, Invariant, Look, NodeId, Reads, VecMap, Violation};
 
 use super::sessions::EphemeralLifetime;
 use crate::kit::FactInvariant;
-use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;

@@ -1,8 +1,7 @@
 //! Which server follows which leader, from the packets that were delivered.
 
-use sim_engine::{Delivery, Instant, NodeId, Recovery};
+use sim_engine::{Delivery, Instant, NodeId, Recovery, VecMap};
 
-use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::message::Message;
 use crate::zab::roles::Ensemble;

@@ -1,8 +1,6 @@
 //! The result of a synchronization.
 
-use std::collections::BTreeMap;
-
-use sim_engine::{EventId, InvariantInfo, Look, Reads, Violation};
+use sim_engine::{EventId, InvariantInfo, Look, Reads, VecMap, Violation};
 
 use super::info;
 use crate::kit::{Checked, FactInvariant};
@@ -17,7 +15,7 @@ use crate::zab::topics::{APPLIES, COMMITS, ROLES};
 #[derive(Debug, Default)]
 pub struct HistoryPrefix {
     /// The length of the committed history with which each epoch began.
-    inherited: BTreeMap<u64, (u64, EventId)>,
+    inherited: VecMap<u64, (u64, EventId)>,
 }
 
 impl HistoryPrefix {

@@ -1,8 +1,7 @@
 //! The accepted epochs that a leader could know when it chose its own.
 
-use sim_engine::{Delivery, Look, NodeId};
+use sim_engine::{Delivery, Look, NodeId, VecMap};
 
-use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;

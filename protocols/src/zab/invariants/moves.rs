@@ -4,12 +4,11 @@
 //! (`ZooKeeperServer.processConnectRequest`). A follower serves reads on a connection that the
 //! session has left: only the leader checks the owner of a session (`PrepRequestProcessor`).
 
-use sim_engine::{Delivery, Invariant, Look, NodeId, Reads, Violation};
+use sim_engine::{Delivery, Invariant, Look, NodeId, Reads, VecMap, Violation};
 
 use super::pipelines::Pipelines;
 use super::sessions::{SessionOrder, own_session};
 use crate::kit::FactInvariant;
-use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;

@@ -3,9 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Delivery, EventId, Look, NodeId, Violation};
+use sim_engine::{Delivery, EventId, Look, NodeId, VecMap, Violation};
 
-use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;

@@ -1,10 +1,9 @@
 //! The order in which transactions are proposed and applied.
 
-use sim_engine::{EventId, InvariantInfo, Look, NodeId, Reads, Violation};
+use sim_engine::{EventId, InvariantInfo, Look, NodeId, Reads, VecMap, Violation};
 
 use super::info;
 use crate::kit::{Checked, FactInvariant};
-use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;

@@ -1,9 +1,8 @@
 //! A server answers the calls of a connection in their order, and a `sync` involves the leader
 //! (Hunt et al., "ZooKeeper: Wait-free coordination for Internet-scale systems", 2.3 and 4.4).
 
-use sim_engine::{Delivery, EventId, Look, NodeId, Violation};
+use sim_engine::{Delivery, EventId, Look, NodeId, VecMap, Violation};
 
-use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::message::Message;
 use crate::zab::server::Role;

@@ -1,10 +1,11 @@
 //! Why a client can still lack a reply at the end of a recovery.
 
-use sim_engine::{Excuse, Instant, Look, NodeId, OperationRecord, Reads, Recovery, Violation};
+use sim_engine::{
+    Excuse, Instant, Look, NodeId, OperationRecord, Reads, Recovery, VecMap, Violation,
+};
 
 use super::backoff::{Backoff, late_client};
 use crate::kit::{Precondition, reply_limit};
-use crate::vec_map::VecMap;
 use crate::zab::message::Message;
 use crate::zab::{Call, Command, ZabNode};
 

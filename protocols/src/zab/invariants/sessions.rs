@@ -3,11 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-use sim_engine::{EventId, InvariantInfo, Look, NodeId, Reads, Violation};
+use sim_engine::{EventId, InvariantInfo, Look, NodeId, Reads, VecMap, Violation};
 
 use super::info;
 use crate::kit::{Checked, FactInvariant, ServiceNode};
-use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;
@@ -23,7 +22,7 @@ pub(super) fn own_session(look: &Look<'_, ZabNode>) -> Option<Session> {
 /// A session never sees an older state than before, even after it has moved to another server.
 #[derive(Debug, Default)]
 pub struct SessionOrder {
-    seen: BTreeMap<Session, (Zxid, EventId)>,
+    seen: VecMap<Session, (Zxid, EventId)>,
 }
 
 impl SessionOrder {

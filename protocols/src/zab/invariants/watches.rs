@@ -1,11 +1,10 @@
 //! Each event of a one-time watch answers a watch that was set on its connection.
 
-use sim_engine::{Delivery, Invariant, Look, NodeId, Operation, Reads, Violation};
+use sim_engine::{Delivery, Invariant, Look, NodeId, Operation, Reads, VecMap, Violation};
 
 use super::notifications::Notifications;
 use super::sessions::WatchOrder;
 use crate::kit::FactInvariant;
-use crate::vec_map::VecMap;
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;

@@ -3,12 +3,11 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use sim_engine::{Duration, LinkId, NodeId};
+use sim_engine::{Duration, LinkId, NodeId, VecMap};
 
 use super::watches::Watches;
 use super::{Cx, Out, Role, Server};
 use crate::kit::Answer;
-use crate::vec_map::VecMap;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
 use crate::zab::mutants::{ACCEPT_AHEAD_CLIENT, FOLLOWER_EXPIRES, LOCAL_SYNC, READS_OVERTAKE};

@@ -5,10 +5,9 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use sim_engine::{LinkId, NodeId};
+use sim_engine::{LinkId, NodeId, VecMap};
 
 use super::{Cx, Handler, HandlerStage, Leader, Out, Phase, Role, Server, Sessions};
-use crate::vec_map::VecMap;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
 use crate::zab::mutants::{EPOCH_NOT_DURABLE, OWN_EPOCH_ONLY, VOTE_WITHOUT_ZXID};

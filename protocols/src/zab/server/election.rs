@@ -1,10 +1,9 @@
 //! Fast Leader Election, as in ZooKeeper's `FastLeaderElection`.
 
-use sim_engine::{Duration, NodeId};
+use sim_engine::{Duration, NodeId, VecMap};
 
 use super::{Cx, Out, Role, Server};
 use crate::kit::lack_of_voters;
-use crate::vec_map::VecMap;
 use crate::zab::facts::Fact;
 use crate::zab::message::{Notification, PeerState, Vote};
 use crate::zab::mutants::{JOIN_WITHOUT_LEADER, REPEATS_VOTE_ONCE, VOTE_WITHOUT_ZXID};

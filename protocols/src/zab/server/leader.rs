@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use sim_engine::{Instant, LinkId, NodeId, Ticket};
+use sim_engine::{Instant, LinkId, NodeId, Ticket, VecMap};
 
 use super::{Out, Phase, Role, Server, Sessions};
-use crate::vec_map::VecMap;
 use crate::zab::message::Message;
 use crate::zab::roles::Port;
 use crate::zab::state::{Tree, Zxid};

@@ -1,9 +1,8 @@
 //! The sessions at the leader, which alone decides when one expires.
 
-use sim_engine::{Duration, Instant, NodeId};
+use sim_engine::{Duration, Instant, NodeId, VecMap};
 
 use super::{Cx, Out, Role, Server};
-use crate::vec_map::VecMap;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
 use crate::zab::mutants::EXPIRES_EARLY;

@@ -103,7 +103,7 @@ impl<N: Node> Simulation<N> {
         let Some((from, to, id)) = self.mail.peek(mail) else { return };
         self.hold_message(mail);
         let event = self.next_id();
-        self.record(event, from, Some(id), |_| EventKind::Held { message: id, to });
+        record!(self, event, from, Some(id), EventKind::Held { message: id, to });
     }
 
     /// Handles what is due on a stream.

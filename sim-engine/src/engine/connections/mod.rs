@@ -83,7 +83,7 @@ impl<N: Node> Simulation<N> {
     ) {
         self.digest.word(code::DIAL << 32 | u64::from(to.number()));
         port.hash(&mut self.digest);
-        self.record(event, id, Some(cause), |_| EventKind::Dialed { to, port: port.name() });
+        record!(self, event, id, Some(cause), EventKind::Dialed { to, port: port.name() });
         let connections = self.connections.get_or_insert_with(|| Box::new(Connections::new()));
         if let Some((older, end)) = connections.find(id, LinkId::dialed(to, port)) {
             self.close_end(older, end, Closing::Redial, event);
@@ -106,7 +106,7 @@ impl<N: Node> Simulation<N> {
         let Some((index, end)) = self.find_link(id, link) else { return };
         self.digest.word(code::CLOSE << 32 | u64::from(link.peer.number()));
         link.hash(&mut self.digest);
-        self.record(event, id, Some(cause), |_| EventKind::LinkClosed { link: link.view() });
+        record!(self, event, id, Some(cause), EventKind::LinkClosed { link: link.view() });
         self.close_end(index, end, Closing::Close, event);
     }
 
@@ -203,8 +203,10 @@ impl<N: Node> Simulation<N> {
 
     /// Delivers a segment that was deferred.
     pub(super) fn deliver_deferred_segment(&mut self, stream: StreamId, segment: Segment) {
-        self.mark_segment_delivered(stream);
-        self.deliver_segment_now(stream, segment);
+        if Self::HAS_LINKS {
+            self.mark_segment_delivered(stream);
+            self.deliver_segment_now(stream, segment);
+        }
     }
 
     /// Drops a segment that a crashed process had not read.
@@ -268,7 +270,7 @@ impl<N: Node> Simulation<N> {
         let event = self.next_id();
         self.count(id, code::LINK_UP);
         link.hash(&mut self.digest);
-        self.record(event, id, Some(cause), |_| EventKind::LinkUp { link: link.view() });
+        record!(self, event, id, Some(cause), EventKind::LinkUp { link: link.view() });
         self.step(id, Event::LinkUp(link), event);
     }
 
@@ -285,7 +287,7 @@ impl<N: Node> Simulation<N> {
         self.hosts[id.index()].disk.forget_link(link);
         self.count(id, code::LINK_DOWN);
         (link, why).hash(&mut self.digest);
-        self.record(event, id, Some(cause), |_| EventKind::LinkDown { link: link.view(), why });
+        record!(self, event, id, Some(cause), EventKind::LinkDown { link: link.view(), why });
         self.step(id, Event::LinkDown { link, why }, event);
     }
 
@@ -309,7 +311,7 @@ impl<N: Node> Simulation<N> {
         self.count(to, code::RECEIVE);
         self.digest.word(id.0);
         self.messages.delivered += 1;
-        self.record(event, to, Some(id), |_| EventKind::Delivered { message: id, from });
+        record!(self, event, to, Some(id), EventKind::Delivered { message: id, from });
         if self.invariants.read_deliveries() {
             self.show_delivery(from, to, &envelope.message, event);
         }

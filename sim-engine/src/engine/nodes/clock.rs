@@ -65,7 +65,7 @@ impl<N: Node> Simulation<N> {
             return u64::try_from(ended.len()).unwrap_or(u64::MAX);
         }
         let event = self.next_id();
-        self.record(event, id, Some(cause), |_| EventKind::FaultBegan(view(id, change)));
+        record!(self, event, id, Some(cause), EventKind::FaultBegan(view(id, change)));
         self.declare_clocks(id, change, event);
         self.rare(id).clock_changes.push((change, event));
         0
@@ -75,7 +75,7 @@ impl<N: Node> Simulation<N> {
     fn declare_clocks(&mut self, id: NodeId, change: ClockChange, event: EventId) {
         let now = self.now;
         let clock = self.rare(id).clock.observed();
-        self.declare(event, |_| {
+        declare!(self, event, {
             let mut meanings = change.meanings();
             meanings.push(Meaning::Clocks {
                 monotonic: clock.monotonic(now),
@@ -92,7 +92,7 @@ impl<N: Node> Simulation<N> {
         &mut self,
         id: NodeId,
         cause: EventId,
-        fits: impl Fn(ClockChange, EventId) -> bool,
+        fits: &dyn Fn(ClockChange, EventId) -> bool,
     ) -> u64 {
         let now = self.now;
         let mut n = 0;
@@ -125,7 +125,7 @@ impl<N: Node> Simulation<N> {
             let event = self.next_id();
             let began = *began;
             let fault = view(id, *ended);
-            self.record(event, id, Some(cause), |_| EventKind::FaultEnded { began, fault });
+            record!(self, event, id, Some(cause), EventKind::FaultEnded { began, fault });
             ends.push((*ended, event));
         }
         ends

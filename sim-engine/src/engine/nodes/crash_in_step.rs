@@ -41,7 +41,7 @@ impl<N: Node> Simulation<N> {
     pub(in crate::engine) fn cancel_crash_in_step(
         &mut self,
         id: NodeId,
-        fits: impl Fn(EventId) -> bool,
+        fits: &dyn Fn(EventId) -> bool,
     ) -> bool {
         let rare = self.hosts[id.index()].rare.as_mut();
         rare.is_some_and(|rare| {
@@ -151,20 +151,19 @@ impl<N: Node> Simulation<N> {
         if self.plan.interceptions.is_active {
             self.count_sync(id);
         }
-        let host = &mut self.hosts[id.index()];
-        let Some(rare) = host.rare.as_mut() else { return false };
+        let Some(rare) = &self.hosts[id.index()].rare else { return false };
         let Some(pending_crash) = rare.pending_crash.clone() else { return false };
         let left = usize::try_from(pending_crash.after).unwrap_or(usize::MAX);
-        let waited: Vec<bool> = host.disk.ready().map(is_observable).collect();
-        let counted = waited.iter().filter(|is_counted| **is_counted).count();
-        if pending_crash.on.as_deref() != Some("synced") || counted == 0 || counted < left {
+        let counted = self.observable_after_sync(id);
+        if pending_crash.on.as_deref() != Some("synced")
+            || counted.is_empty()
+            || counted.len() < left
+        {
             return false;
         }
-        rare.pending_crash = None;
+        self.rare(id).pending_crash = None;
         // Up to the first observable effect that exceeds the limit.
-        let counted = waited.iter().enumerate().filter(|(_, is_counted)| **is_counted);
-        let leave = counted.map(|(index, _)| index).nth(left).unwrap_or(waited.len());
-        for _ in 0..leave {
+        for _ in 0..counted.get(left).copied().unwrap_or(usize::MAX) {
             let Some((cause, effect)) = self.hosts[id.index()].disk.release() else { break };
             let id = self.next_id();
             self.effects.add_released(Released { id, cause, effect });
@@ -174,10 +173,18 @@ impl<N: Node> Simulation<N> {
         true
     }
 
+    /// The positions of the observable effects among those that a sync releases.
+    fn observable_after_sync(&self, id: NodeId) -> Vec<usize> {
+        let mut positions = Vec::new();
+        for (position, effect) in self.hosts[id.index()].disk.ready().enumerate() {
+            positions.extend(is_observable(effect).then_some(position));
+        }
+        positions
+    }
+
     /// The end of a sync counts as a step if it releases effects.
     fn count_sync(&mut self, id: NodeId) {
-        let ready = self.hosts[id.index()].disk.ready();
-        let counted = ready.filter(|effect| is_observable(effect)).count();
+        let counted = self.observable_after_sync(id).len();
         if counted > 0 {
             self.count_step(id, "synced");
             let kill_differs = self.kill_differs(id);
@@ -200,12 +207,13 @@ impl<N: Node> Simulation<N> {
         cause: EventId,
         pending_crash: &PendingCrash,
     ) -> bool {
-        let counted: Vec<bool> =
-            self.effects.released().iter().map(|it| is_observable(&it.effect)).collect();
+        let mut counted = Vec::new();
+        for released in self.effects.released() {
+            counted.push(is_observable(&released.effect));
+        }
         let mut left = usize::try_from(pending_crash.after).unwrap_or(usize::MAX);
         let mut next = 0;
-        let enough = counted.iter().filter(|is_counted| **is_counted).count() >= left;
-        if !enough {
+        if counted.iter().copied().map(usize::from).sum::<usize>() < left {
             return false;
         }
         // Timers and syncs that the crash erases must not change the durations of later ones, or

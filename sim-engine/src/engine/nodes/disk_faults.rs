@@ -149,7 +149,7 @@ impl<N: Node> Simulation<N> {
         host.condition.get_or_insert_with(new).open.push(open);
         self.publish_conditions(id);
         let view = node_view(id, condition);
-        self.record(event, id, Some(cause), |_| EventKind::FaultBegan(view));
+        record!(self, event, id, Some(cause), EventKind::FaultBegan(view));
     }
 
     fn end_disk_condition_kind(&mut self, id: NodeId, like: DiskCondition, cause: EventId) {
@@ -178,7 +178,7 @@ impl<N: Node> Simulation<N> {
             n += 1;
             let event = self.next_id();
             let fault = node_view(id, condition);
-            self.record(event, id, Some(cause), |_| EventKind::FaultEnded { began, fault });
+            record!(self, event, id, Some(cause), EventKind::FaultEnded { began, fault });
         }
         n
     }
@@ -315,7 +315,7 @@ impl<N: Node> Simulation<N> {
         self.hosts[id.index()].disk.end_refusal();
         let event = self.next_id();
         self.count(id, code::DISK_FAILED);
-        self.record(event, id, None, |_| EventKind::DiskFailed { writes_lost: 1 });
+        record!(self, event, id, None, EventKind::DiskFailed { writes_lost: 1 });
         self.report_disk_failure(id, event);
     }
 

@@ -152,8 +152,8 @@ impl<N: Node> Simulation<N> {
         cause: EventId,
     ) -> EventId {
         let event = self.next_id();
-        self.record(event, id, Some(cause), |_| EventKind::FaultBegan(view(id, condition)));
-        self.declare(event, |_| condition.meanings());
+        record!(self, event, id, Some(cause), EventKind::FaultBegan(view(id, condition)));
+        declare!(self, event, condition.meanings());
         event
     }
 
@@ -167,8 +167,8 @@ impl<N: Node> Simulation<N> {
         self.meter.note_change(self.now);
         let event = self.next_id();
         let fault = view(id, condition);
-        self.record(event, id, Some(cause), |_| EventKind::FaultEnded { began, fault });
-        self.declare(event, |_| condition.meanings());
+        record!(self, event, id, Some(cause), EventKind::FaultEnded { began, fault });
+        declare!(self, event, condition.meanings());
     }
 
     /// Suspends a running node if its processor is paused or slow.

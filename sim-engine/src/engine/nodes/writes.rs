@@ -32,7 +32,7 @@ impl<N: Node> Simulation<N> {
         let event = self.next_id();
         if self.sink.takes_routine() {
             let label = if self.sink.is_full() { delta.to_string() } else { String::new() };
-            self.record(event, id, Some(cause), |_| EventKind::Written { label, forced });
+            record!(self, event, id, Some(cause), EventKind::Written { label, forced });
         }
         let is_refusing = self.hosts[id.index()].disk.is_refusing();
         let is_required = force == Force::Sync && !N::Durable::may_fail(&delta);
@@ -131,14 +131,14 @@ impl<N: Node> Simulation<N> {
             self.start_sync(id, length);
         }
         self.count(id, code::SYNC);
-        self.record(event, id, None, |_| EventKind::Synced { writes });
+        record!(self, event, id, None, EventKind::Synced { writes });
     }
 
     fn record_failed_sync(&mut self, id: NodeId, event: EventId) {
         let writes_lost = self.hosts[id.index()].disk.fail_sync();
         self.note_disk_error(id);
         self.count(id, code::DISK_FAILED);
-        self.record(event, id, None, |_| EventKind::DiskFailed { writes_lost });
+        record!(self, event, id, None, EventKind::DiskFailed { writes_lost });
     }
 
     /// Starts a sync.

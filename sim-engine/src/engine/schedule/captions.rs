@@ -25,7 +25,9 @@ impl<N: Node> Simulation<N> {
         let all = fact.details().into_iter().chain(of_caption);
         // `collect` would compile a sort for each protocol.
         let mut details = BTreeMap::new();
-        details.extend(all.map(|(name, detail)| (name, detail.text(&self.node_list))));
+        for (name, detail) in all {
+            details.insert(name, detail.text(&self.node_list));
+        }
         self.keep_details(steps, &TriggerDetails { node, details });
     }
 

@@ -1,8 +1,10 @@
 //! Injects faults and counts their effects.
 
+use crate::conditions::Link;
 use crate::engine::Simulation;
 use crate::engine::step::code;
 use crate::id::{EventId, NodeId};
+use crate::network::Network;
 use crate::protocol::invariants::Moment;
 use crate::protocol::node::{Node, Standing};
 use crate::scenario::Selector;
@@ -53,6 +55,37 @@ impl InjectedFaults {
     pub(in crate::engine) fn cut_since(&self, from: NodeId, to: NodeId) -> Option<Instant> {
         let cuts = |open: &&OpenFault| open.view.as_ref().is_some_and(|view| view.cuts(from, to));
         self.open.iter().find(cuts).map(|open| open.since)
+    }
+
+    fn slow_messages(&self) -> bool {
+        self.network_faults().any(|fault| SLOWING.contains(&fault.kind()))
+    }
+
+    /// Removes and returns the matching network faults.
+    fn remove(&mut self, fits: &dyn Fn(EventId, &Fault) -> bool) -> Vec<OpenFault> {
+        let ended = self.open.extract_if(.., |open| fits(open.began, &open.fault)).collect();
+        // Heals that apply to no remaining fault end, too.
+        let heals = self.open.iter().take_while(|open| open.view.is_none()).count();
+        self.open.drain(..heals);
+        ended
+    }
+
+    /// How often each kind of fault was injected, and how often it took effect.
+    pub(in crate::engine) fn counts(&self, network: &Network, usual: Link) -> Vec<FaultCount> {
+        let mut counts = Vec::new();
+        for &(kind, injected, at_once) in &self.injected {
+            let effective = at_once + Fault::effects(kind, network);
+            counts.push(FaultCount { kind, injected, effective });
+        }
+        for (kind, rate, effective) in [
+            ("loss", usual.loss, network.affected.loss),
+            ("duplicate", usual.duplication, network.affected.duplication),
+        ] {
+            if rate > 0 && !counts.iter().any(|count| count.kind == kind) {
+                counts.push(FaultCount { kind, injected: 1, effective });
+            }
+        }
+        counts
     }
 
     /// Counts an effect of an injected fault.
@@ -123,8 +156,8 @@ impl<N: Node> Simulation<N> {
         let view = fault.view();
         let began = if view.is_some() { self.next_id() } else { cause };
         if let Some(view) = &view {
-            self.record(began, None, Some(cause), |_| EventKind::FaultBegan(view.clone()));
-            self.declare(began, |_| fault.meanings());
+            record!(self, began, None, Some(cause), EventKind::FaultBegan(view.clone()));
+            declare!(self, began, fault.meanings());
         }
         self.plan.injected_faults.open.push(OpenFault { began, since: self.now, fault, view });
         self.note_slow_messages();
@@ -132,9 +165,8 @@ impl<N: Node> Simulation<N> {
 
     /// Records for invariants until when a fault has slowed messages.
     fn note_slow_messages(&mut self) {
-        let mut kinds = self.plan.injected_faults.open.iter().map(|open| open.fault.kind());
         let slow_until = &mut self.node_list.slow_until;
-        if kinds.any(|kind| SLOWING.contains(&kind)) {
+        if self.plan.injected_faults.slow_messages() {
             *slow_until = Some(Instant::NEVER);
         } else {
             *slow_until = slow_until.map(|until| until.min(self.now));
@@ -147,12 +179,7 @@ impl<N: Node> Simulation<N> {
         cause: EventId,
         fits: &dyn Fn(EventId, &Fault) -> bool,
     ) -> u64 {
-        let open = std::mem::take(&mut self.plan.injected_faults.open);
-        let (ended, still): (Vec<_>, Vec<_>) =
-            open.into_iter().partition(|open| fits(open.began, &open.fault));
-        // Heals that apply to no remaining fault end, too.
-        let first = still.iter().position(|open| open.view.is_some()).unwrap_or(still.len());
-        self.plan.injected_faults.open = still.into_iter().skip(first).collect();
+        let ended = self.plan.injected_faults.remove(fits);
         self.note_slow_messages();
         let mut n = 0;
         for OpenFault { began, fault: ended, view, .. } in ended {
@@ -160,8 +187,8 @@ impl<N: Node> Simulation<N> {
             n += 1;
             let event = self.next_id();
             if let Some(fault) = view {
-                self.record(event, None, Some(cause), |_| EventKind::FaultEnded { began, fault });
-                self.declare(event, |_| ended.meanings());
+                record!(self, event, None, Some(cause), EventKind::FaultEnded { began, fault });
+                declare!(self, event, ended.meanings());
             }
         }
         n
@@ -189,10 +216,12 @@ impl<N: Node> Simulation<N> {
         self.abandon_operation(id, event);
         self.hosts[id.index()].last_crash = Some(event);
         self.count(id, code::CRASH);
-        self.record(event, id, Some(cause), |_| EventKind::Crashed { death, writes_lost });
+        record!(self, event, id, Some(cause), EventKind::Crashed { death, writes_lost });
         self.view_disk(id, event);
         self.discard_deferred_inputs(id, event);
-        self.close_links_of(id, death, event);
+        if Self::HAS_LINKS {
+            self.close_links_of(id, death, event);
+        }
         self.reset_stalls_of(id);
         if led {
             self.leaders_changed();
@@ -207,10 +236,12 @@ impl<N: Node> Simulation<N> {
 
     /// Gives new addresses to the crashed ones of these nodes.
     pub(super) fn change_addresses(&mut self, nodes: &[Selector]) {
-        for id in nodes.iter().flat_map(|nodes| self.find(nodes, &[])).collect::<Vec<_>>() {
-            let host = &self.hosts[id.index()];
-            if host.has_started && !host.is_up() {
-                *self.node_list.addresses.entry(id).or_default() += 1;
+        for selector in nodes {
+            for id in self.find(selector) {
+                let host = &self.hosts[id.index()];
+                if host.has_started && !host.is_up() {
+                    *self.node_list.addresses.entry(id).or_default() += 1;
+                }
             }
         }
     }
@@ -234,8 +265,8 @@ impl<N: Node> Simulation<N> {
     ) {
         let before = self.hosts[id.index()].standing.replace(standing);
         let event = self.next_id();
-        self.record(event, id, Some(cause), |_| EventKind::StateChanged(standing));
-        self.declare(event, |simulation| simulation.meanings_of(id));
+        record!(self, event, id, Some(cause), EventKind::StateChanged(standing));
+        declare!(self, event, self.meanings_of(id));
         let led = before.is_some_and(|before| before.leads);
         if standing.leads && !led {
             self.meter.note_leader(self.now, id, before.is_some());
@@ -253,29 +284,5 @@ impl<N: Node> Simulation<N> {
         let standings = self.hosts.iter().filter_map(crate::engine::nodes::Host::standing);
         let leaders = standings.filter(|standing| standing.leads).count();
         self.leaders.set_count(self.now, u32::try_from(leaders).unwrap_or(u32::MAX));
-    }
-
-    /// How often each kind of fault was injected, and how often it took effect.
-    pub(in crate::engine) fn fault_counts(&self) -> Vec<FaultCount> {
-        let affected = self.network.affected;
-        let mut counts: Vec<FaultCount> = self
-            .plan
-            .injected_faults
-            .injected
-            .iter()
-            .map(|(kind, injected, effective)| {
-                let later = Fault::effects(kind, &self.network);
-                FaultCount { kind, injected: *injected, effective: effective + later }
-            })
-            .collect();
-        for (kind, rate, effective) in [
-            ("loss", self.default_link.loss, affected.loss),
-            ("duplicate", self.default_link.duplication, affected.duplication),
-        ] {
-            if rate > 0 && !counts.iter().any(|count| count.kind == kind) {
-                counts.push(FaultCount { kind, injected: 1, effective });
-            }
-        }
-        counts
     }
 }

@@ -182,7 +182,7 @@ impl<N: Node> Simulation<N> {
         // A link delivers a lost message later.
         if is_held || is_on_link {
             let event = self.next_id();
-            self.record(event, from, Some(id), |_| EventKind::Held { message: id, to });
+            record!(self, event, from, Some(id), EventKind::Held { message: id, to });
         }
         Some(interference)
     }

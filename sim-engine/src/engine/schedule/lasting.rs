@@ -72,8 +72,8 @@ impl<N: Node> Simulation<N> {
         }
         for id in self.node_list.ids() {
             self.end_disk_conditions(id, event, &|id, _| began.contains(&id));
-            self.cancel_crash_in_step(id, |at| began.contains(&at));
-            self.end_node_faults(id, event, |id| began.contains(&id));
+            self.cancel_crash_in_step(id, &|at| began.contains(&at));
+            self.end_node_faults(id, event, &|id| began.contains(&id));
             let host = &self.hosts[id.index()];
             if !host.is_up()
                 && host.last_crash.is_some_and(|last_crash| began.contains(&last_crash))
@@ -90,17 +90,17 @@ impl<N: Node> Simulation<N> {
         &mut self,
         id: NodeId,
         cause: EventId,
-        fits: impl Fn(EventId) -> bool,
+        fits: &dyn Fn(EventId) -> bool,
     ) -> u64 {
         let Some(rare) = &self.hosts[id.index()].rare else { return 0 };
         let paused = rare.processor.paused_by();
         let slow = rare.processor.slowed_by();
         // The clock first, because a resumed node reads it.
-        let mut ended = self.end_clock_changes(id, cause, |_, began| fits(began));
-        if paused.is_some_and(&fits) {
+        let mut ended = self.end_clock_changes(id, cause, &|_, began| fits(began));
+        if paused.is_some_and(fits) {
             ended += u64::from(self.apply_processor_condition(id, HostCondition::Resume, cause));
         }
-        if slow.is_some_and(&fits) {
+        if slow.is_some_and(fits) {
             ended += u64::from(self.apply_processor_condition(id, HostCondition::ClearCpu, cause));
         }
         ended

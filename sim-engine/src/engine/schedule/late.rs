@@ -37,6 +37,17 @@ struct State {
     incarnation: u32,
 }
 
+impl LateMessages {
+    fn take_due(&mut self, node: NodeId, now: State) -> Vec<LateMessage> {
+        self.held.extract_if(.., |late| late.is_due(node, now)).collect()
+    }
+
+    /// Forgets the rules whose filters a step `release` has ended.
+    pub(super) fn keep_rules_of(&mut self, filters: &[Filter]) {
+        self.rules.retain(|(rule, _)| filters.contains(rule));
+    }
+}
+
 impl LateMessage {
     /// True if the new state of a node ends the hold.
     fn is_due(&self, node: NodeId, now: State) -> bool {
@@ -83,20 +94,13 @@ impl<N: Node> Simulation<N> {
         self.plan.late.held.push(LateMessage { index, id, until, from, to, sender, receiver });
     }
 
-    /// Forgets the rules whose filters a step `release` has ended.
-    pub(super) fn end_late_holds(&mut self) {
-        let filters = &self.network.filters;
-        self.plan.late.rules.retain(|(rule, _)| filters.contains(rule));
-    }
-
     /// Releases the messages that have waited for the new state of this node.
     pub(super) fn release_late_messages(&mut self, node: NodeId) {
         if self.plan.late.held.is_empty() {
             return;
         }
         let Some(now) = self.state_of(node) else { return };
-        let due = self.plan.late.held.extract_if(.., |late| late.is_due(node, now));
-        for late in due.collect::<Vec<_>>() {
+        for late in self.plan.late.take_due(node, now) {
             // A step can have released it, or its link can have broken.
             let is_held = self.mail.held().any(|envelope| envelope.id == late.id);
             if is_held {

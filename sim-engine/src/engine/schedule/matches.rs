@@ -20,7 +20,7 @@ impl<N: Node> Simulation<N> {
         // A wipe causes no event at its node, so only its step can name that.
         let lists_names = action.kind() == DiskCondition::Wipe.kind();
         let mut resolve = |selector: &Selector, named: &[NodeId]| {
-            let nodes = self.find(selector, named);
+            let nodes = self.untyped().find(selector, named);
             if lists_names || !matches!(selector, Selector::Node(_)) {
                 all.push(SelectorMatch { word: selector.to_string(), node_specs: nodes.clone() });
             }
@@ -69,7 +69,7 @@ impl<N: Node> Simulation<N> {
                 named.push(id);
             } else if name.starts_with('"') {
                 *name = name.trim_matches('"').to_owned();
-            } else if let [id] = self.find(&Selector::parse(name), &named)[..] {
+            } else if let [id] = self.untyped().find(&Selector::parse(name), &named)[..] {
                 named.push(id);
                 self.node_list.name(id).clone_into(name);
             } else {
@@ -82,12 +82,12 @@ impl<N: Node> Simulation<N> {
     /// A command causes no event at its nodes, so only its step can name it.
     pub(super) fn meanings_of_action(&self, action: &Action<N::Admin>) -> Vec<Meaning> {
         if let Action::Client { client, operation } = action {
-            return vec![Meaning::Invokes {
-                clients: self.find(client, &[]),
-                operation: *operation,
-            }];
+            return vec![Meaning::Invokes { clients: self.find(client), operation: *operation }];
         }
         let Action::Admin { nodes, command } = action else { return Vec::new() };
-        vec![Meaning::Commands { nodes: self.up_nodes(nodes), command: command.to_string() }]
+        vec![Meaning::Commands {
+            nodes: self.untyped().up_nodes(nodes),
+            command: command.to_string(),
+        }]
     }
 }

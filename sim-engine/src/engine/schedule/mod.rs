@@ -87,10 +87,8 @@ impl<A> Plan<A> {
 
     /// Steps that were not executed, and steps that were executed without effect.
     pub(super) fn missed_and_idle(&self) -> (Vec<u32>, Vec<u32>) {
-        let missed =
-            (0_u32..).zip(&self.executed).filter(|(_, executed)| !**executed).map(|(n, _)| n);
         let idle = self.idle.iter().copied().chain(self.interceptions.unmet_steps());
-        (missed.collect(), idle.collect())
+        (missed_steps(&self.executed), idle.collect())
     }
 }
 
@@ -135,14 +133,20 @@ impl<N: Node> Simulation<N> {
         let is_complete = self.name_nodes_of_command(&mut step.action);
         let say = if is_first { step.say.clone() } else { None };
         let limit = self.limit_of_step(step_index);
-        self.record(event, None, None, |simulation| EventKind::Step {
-            step: step_index,
-            say: say.and_then(|say| simulation.fill_caption(step_index, &say)),
-            did: if limit.is_some() { "shorten" } else { step.action.kind() }.to_owned(),
-            meant: simulation.meant(&step.action),
-        });
+        record!(
+            self,
+            event,
+            None,
+            None,
+            EventKind::Step {
+                step: step_index,
+                say: say.and_then(|say| self.fill_caption(step_index, &say)),
+                did: if limit.is_some() { "shorten" } else { step.action.kind() }.to_owned(),
+                meant: self.meant(&step.action),
+            }
+        );
         if is_complete {
-            self.declare(event, |simulation| simulation.meanings_of_action(&step.action));
+            declare!(self, event, self.meanings_of_action(&step.action));
         }
         if let Action::Fault(Fault::Restart(restart)) = &step.action
             && self.node_list.moving_steps.contains(&step_index)
@@ -185,7 +189,7 @@ impl<N: Node> Simulation<N> {
     fn bind(&mut self, bind: &[(String, Selector)]) -> bool {
         let mut is_idle = false;
         for (name, selector) in bind {
-            if let Some(id) = self.find(selector, &[]).first() {
+            if let Some(id) = self.find(selector).first() {
                 self.plan.bound.insert(name.clone(), *id);
             } else {
                 self.plan.bound.remove(name);
@@ -200,7 +204,7 @@ impl<N: Node> Simulation<N> {
         match action {
             Action::Fault(fault) => self.apply_fault(fault, event),
             Action::Client { client, operation } => {
-                let clients = self.find(client, &[]);
+                let clients = self.find(client);
                 for client in &clients {
                     let operation = *operation;
                     self.plan_operation(PlannedOperation {
@@ -212,10 +216,10 @@ impl<N: Node> Simulation<N> {
                 length(&clients)
             }
             Action::Admin { nodes, command } => {
-                for node in self.find(nodes, &[]) {
+                for node in self.find(nodes) {
                     self.invariants.note_command(self.now, node, command);
                 }
-                let nodes = self.up_nodes(nodes);
+                let nodes = self.untyped().up_nodes(nodes);
                 for node in &nodes {
                     self.deliver_admin_command(*node, command.clone(), event);
                 }
@@ -224,7 +228,7 @@ impl<N: Node> Simulation<N> {
             Action::Direct(direct) => self.direct(direct),
             Action::Release(release) => self.release_held(release),
             Action::Fire { nodes, timer } => {
-                let nodes = self.up_nodes(nodes);
+                let nodes = self.untyped().up_nodes(nodes);
                 if let Some(timer) = N::Timer::named(timer) {
                     for node in &nodes {
                         self.timers.cancel(*node, timer);
@@ -234,13 +238,14 @@ impl<N: Node> Simulation<N> {
                 length(&nodes)
             }
             Action::Start { nodes } => {
-                let nodes = self.find(nodes, &[]);
-                let late = nodes.iter().filter(|id| !self.hosts[id.index()].has_started);
-                let late: Vec<NodeId> = late.copied().collect();
-                for node in &late {
-                    self.boot(*node, Some(event));
+                let mut started = 0;
+                for node in self.find(nodes) {
+                    if !self.hosts[node.index()].has_started {
+                        self.boot(node, Some(event));
+                        started += 1;
+                    }
                 }
-                length(&late)
+                started
             }
             Action::Mark => 1,
         }
@@ -250,7 +255,7 @@ impl<N: Node> Simulation<N> {
         let mut named = Vec::new();
         let mut names_no_node = false;
         let found = fault.resolve(&mut |selector| {
-            let ids = self.find(selector, &named);
+            let ids = self.untyped().find(selector, &named);
             // `rest` may be empty if the other selectors name all nodes.
             names_no_node |= ids.is_empty() && *selector != Selector::Rest;
             named.extend(&ids);
@@ -269,8 +274,8 @@ impl<N: Node> Simulation<N> {
         let filter = Filter {
             action: direct.action,
             kind: direct.kind.clone(),
-            from: direct.from.as_ref().map(|nodes| self.find(nodes, &[])),
-            to: direct.to.as_ref().map(|nodes| self.find(nodes, &[])),
+            from: direct.from.as_ref().map(|nodes| self.find(nodes)),
+            to: direct.to.as_ref().map(|nodes| self.find(nodes)),
             left: direct.count,
         };
         // The newest directive comes first: it may be an exception to an older one.
@@ -280,8 +285,8 @@ impl<N: Node> Simulation<N> {
     }
 
     fn release_held(&mut self, release: &Release) -> u64 {
-        let from = release.from.as_ref().map(|nodes| self.find(nodes, &[]));
-        let to = release.to.as_ref().map(|nodes| self.find(nodes, &[]));
+        let from = release.from.as_ref().map(|nodes| self.find(nodes));
+        let to = release.to.as_ref().map(|nodes| self.find(nodes));
         let fits = |_, envelope: crate::engine::in_flight::Envelope<&N::Message>| {
             release.kind.as_ref().is_none_or(|kind| kind == envelope.message.kind())
                 && from.as_ref().is_none_or(|nodes| nodes.contains(&envelope.from))
@@ -301,17 +306,14 @@ impl<N: Node> Simulation<N> {
             let from = from.as_deref();
             let to = to.as_deref();
             n += self.network.end_holds(kind, from, to);
-            self.end_late_holds();
+            self.plan.late.keep_rules_of(&self.network.filters);
         }
         n
     }
+}
 
-    /// The nodes of a selector that are up.
-    fn up_nodes(&self, selector: &Selector) -> Vec<NodeId> {
-        let mut nodes = self.find(selector, &[]);
-        nodes.retain(|id| self.hosts[id.index()].is_up());
-        nodes
-    }
+fn missed_steps(executed: &[bool]) -> Vec<u32> {
+    (0_u32..).zip(executed).filter(|(_, executed)| !**executed).map(|(step, _)| step).collect()
 }
 
 fn length<T>(list: &[T]) -> u64 {

@@ -53,12 +53,12 @@ impl<N: Node> Simulation<N> {
         if let Some((began, fault)) = self.plan.injected_faults.room_partition.take() {
             self.meter.note_change(self.now);
             let event = self.next_id();
-            self.record(event, None, Some(cause), |_| EventKind::FaultEnded { began, fault });
+            record!(self, event, None, Some(cause), EventKind::FaultEnded { began, fault });
         }
         if let Some(view) = view {
             let event = self.next_id();
             self.plan.injected_faults.room_partition = Some((event, view.clone()));
-            self.record(event, None, Some(cause), |_| EventKind::FaultBegan(view));
+            record!(self, event, None, Some(cause), EventKind::FaultBegan(view));
         }
     }
 
@@ -85,7 +85,7 @@ impl<N: Node> Simulation<N> {
         let event = self.next_id();
         self.digest.word(code::MUTATE);
         corrupted.hash(&mut self.digest);
-        self.record(event, to, Some(id), |_| EventKind::Mutated { message: id, label });
+        record!(self, event, to, Some(id), EventKind::Mutated { message: id, label });
         Some(corrupted)
     }
 }

@@ -4,6 +4,7 @@
 //! short time limit leads to `overtime`.
 //! `Protocol::recovery_time` derives from the same bounds the time that `--randomize` allows.
 
+use super::selectors::Untyped;
 use crate::engine::Simulation;
 use crate::engine::overtime::repeated_operations;
 use crate::id::{EventId, NodeId};
@@ -13,14 +14,30 @@ use crate::protocol::node::Node;
 use crate::scenario::PlannedOperation;
 use crate::scenario::faults::{Cut, Fault, Recover};
 
+impl dyn Untyped + '_ {
+    /// These nodes and all clients, in order.
+    fn with_clients(&self, nodes: &[NodeId]) -> Vec<NodeId> {
+        self.ids().filter(|id| self.is_client(*id) || nodes.contains(id)).collect()
+    }
+
+    /// The cuts that separate each node outside the core from the other sides of the partition.
+    fn cuts_outside(&self, core: &[NodeId]) -> Vec<Fault> {
+        let mut cuts = Vec::new();
+        for id in self.ids().filter(|id| !core.contains(id)) {
+            let side = self.network().side_of(id, self.ids());
+            let others: Vec<NodeId> = self.ids().filter(|other| !side.contains(other)).collect();
+            if !others.is_empty() {
+                cuts.push(Fault::Cut(Cut { from: Some(vec![id]), to: Some(others), both: true }));
+            }
+        }
+        cuts
+    }
+}
+
 impl<N: Node> Simulation<N> {
     /// Ends all faults of the core nodes. Returns how many changes it made.
     pub(super) fn recover(&mut self, fault: &Recover<NodeId>, cause: EventId) -> u64 {
-        let clients =
-            self.node_list.iter().filter(|(_, node_spec)| node_spec.is_client).map(|(id, _)| id);
-        let mut core: Vec<NodeId> = clients.chain(fault.nodes.iter().copied()).collect();
-        core.sort_unstable();
-        core.dedup();
+        let core = self.untyped().with_clients(&fault.nodes);
         let mut changed = if core.len() == self.node_list.len() {
             let ended = self.end_network_faults(cause, &|_, _| true);
             self.rebuild_network();
@@ -30,8 +47,8 @@ impl<N: Node> Simulation<N> {
         };
         for id in &core {
             changed += self.end_disk_conditions(*id, cause, &|_, _| true);
-            changed += u64::from(self.cancel_crash_in_step(*id, |_| true));
-            changed += self.end_node_faults(*id, cause, |_| true);
+            changed += u64::from(self.cancel_crash_in_step(*id, &|_| true));
+            changed += self.end_node_faults(*id, cause, &|_| true);
             changed += u64::from(self.restart(*id, cause));
         }
         if let Some(within) = fault.within {
@@ -68,23 +85,13 @@ impl<N: Node> Simulation<N> {
     /// Replaces a partition by cuts: nodes outside the core stay separated from the nodes that were
     /// not on their side.
     fn replace_partition_by_cuts(&mut self, core: &[NodeId], cause: EventId) -> u64 {
-        let sides: Vec<(Vec<NodeId>, Vec<NodeId>)> = self
-            .node_list
-            .ids()
-            .filter(|id| !core.contains(id))
-            .map(|id| {
-                let side = self.network.side_of(id, self.node_list.ids());
-                let others = self.node_list.ids().filter(|other| !side.contains(other)).collect();
-                (vec![id], others)
-            })
-            .collect();
+        let cuts = self.untyped().cuts_outside(core);
         let ended = self.end_network_faults(cause, &|_, open| matches!(open, Fault::Partition(_)));
         if ended == 0 {
             return 0;
         }
         self.rebuild_network();
-        for (from, to) in sides.into_iter().filter(|(_, others)| !others.is_empty()) {
-            let cut = Fault::Cut(Cut { from: Some(from), to: Some(to), both: true });
+        for cut in cuts {
             cut.apply(&mut self.network);
             self.add_network_fault(cut, cause);
         }
@@ -157,8 +164,11 @@ impl<N: Node> Simulation<N> {
     fn check_recovery(&mut self, phase: Phase) {
         let Some(window) = &self.plan.recovery else { return };
         let event = EventId(self.last_id);
-        let on_links = self.connections.iter().flat_map(|all| all.retransmissions());
-        let retransmissions: Vec<_> = on_links.chain(self.stalls.retransmissions()).collect();
+        let mut retransmissions = Vec::new();
+        if let Some(connections) = &self.connections {
+            retransmissions.extend(connections.retransmissions());
+        }
+        retransmissions.extend(self.stalls.retransmissions());
         let recovery = Recovery {
             at: self.now,
             event,

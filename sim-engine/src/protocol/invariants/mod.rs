@@ -60,6 +60,11 @@ pub trait Invariant<N: Node>: Debug {
         false
     }
 
+    /// Narrows those calls to the messages with some topics, or to none.
+    fn deliveries(&self, _config: &N::Config) -> Reads {
+        Reads::MESSAGES
+    }
+
     /// Notes a message before its receiver processes it. What a node has received is evidence that
     /// does not depend on its own tables. Called only if
     /// [`reads_deliveries`](Self::reads_deliveries) returns `true`.

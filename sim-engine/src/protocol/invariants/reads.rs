@@ -1,7 +1,7 @@
 //! Declares what invariants read, so that the engine can skip steps that do not concern them.
 
 use super::Moment;
-use crate::protocol::node::{Fact, Node, Observable, Payload, Released, Topics};
+use crate::protocol::node::{Effect, Fact, Node, Observable, Payload, Released, Topics};
 
 /// What an invariant reads, as a set. The engine calls the invariant for every step that contains a
 /// part of it; the invariant may then read the whole step.
@@ -26,6 +26,8 @@ impl Reads {
     pub const WRITES: Self = Self(2);
     /// Starts and crashes of nodes.
     pub const INCARNATIONS: Self = Self(4);
+    /// The steps in which a node dials or closes a link.
+    pub const LINKS: Self = Self(16);
     /// [`Look::facts`](super::Look::facts).
     pub const FACTS: Self = Self::facts(Topics::ALL);
     /// [`Look::sent`](super::Look::sent).
@@ -51,7 +53,7 @@ impl Reads {
         Self(topics.0 << Self::FACTS_FROM)
     }
 
-    const fn message_about(topics: Topics) -> Self {
+    pub(crate) const fn message_about(topics: Topics) -> Self {
         Self(topics.0 << Self::MESSAGES_FROM)
     }
 
@@ -126,7 +128,10 @@ pub(crate) fn there_is<N: Node>(known: Reads, released: &[Released<N>]) -> Reads
         there_is = there_is.and(match released.effect.observable() {
             Observable::Fact(fact) => Reads::fact_about(fact.topics()),
             Observable::Message(_, message) => Reads::message_about(message.topics()),
-            Observable::Nothing => Reads::NOTHING,
+            Observable::Nothing => match released.effect {
+                Effect::Dial { .. } | Effect::Close(_) => Reads::LINKS,
+                _ => Reads::NOTHING,
+            },
         });
     }
     there_is

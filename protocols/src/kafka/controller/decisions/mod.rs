@@ -1,7 +1,7 @@
 //! What a controller decides, as a state machine without clocks and messages
 //! (`ReplicationControlManager`, `PartitionChangeBuilder`).
 
-use sim_engine::{Mutant, NodeId};
+use sim_engine::{Mutant, NodeId, VecMap};
 
 use crate::kafka::Cx;
 use crate::kafka::admin::Election;
@@ -13,7 +13,6 @@ use crate::kafka::mutants::{
 };
 use crate::kafka::topic::{Partition, Topic};
 use crate::kit::to_u64;
-use crate::vec_map::VecMap;
 
 /// The metadata with all decisions, stored or not.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -2,7 +2,7 @@
 
 use sim_engine::{
     Delivery, Duration, Effect, EventId, Instant, Invariant, InvariantInfo, MachineTimes, Moment,
-    NodeId, Reads, Released, Violation,
+    NodeId, Reads, Released, VecMap, Violation,
 };
 
 use super::evidence::header;
@@ -14,7 +14,6 @@ use crate::redis::facts::Fact;
 use crate::redis::invariants::{own_config, slot};
 use crate::redis::message::Message;
 use crate::redis::{RedisConfig, RedisNode};
-use crate::vec_map::VecMap;
 
 const AGE_FROM_DISCONNECTION: &str = "the age of the data counts from the end of the connection \
                                       (Redis, cluster.c, clusterHandleSlaveFailover)";

@@ -173,7 +173,7 @@ impl<'a, 'b> Case<'a, 'b> {
             ClusterCommand::Failover(_) if master.is_none() => None,
             ClusterCommand::Failover(FailoverMode::Takeover) => {
                 let slots = before.claim(id).slots;
-                let has_slots = after.map.owners(&slots).all(|owner| owner == Some(id));
+                let has_slots = after.map.all_owners(&slots, |owner| owner == Some(id));
                 Some(after.master(id).is_none() && has_slots && self.has_greatest_epoch())
             }
             ClusterCommand::Failover(FailoverMode::Force) => Some(true),
@@ -209,7 +209,7 @@ impl<'a, 'b> Case<'a, 'b> {
     /// Returns whether `ADDSLOTS` or `DELSLOTS` has taken effect; `None` if it is invalid.
     fn assignment(&self, slots: &Slots, owner: Option<NodeId>) -> Option<bool> {
         let distinct: BTreeSet<u16> = slots.ranges().flatten().collect();
-        let changes_all = self.before.map.owners(slots).all(|old| old.is_some() != owner.is_some());
+        let changes_all = self.before.map.all_owners(slots, |old| old.is_some() != owner.is_some());
         let is_done =
             |slot: &u16| self.after.map.owner(*slot) == owner && !self.after.is_importing(*slot);
         let keeps_others = self.before.open.iter().all(|(slot, migration)| {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::redis::invariants::own_config;
 use sim_engine::{
     Delivery, Duration, EventId, Evidence, Instant, Invariant, InvariantInfo, Meaning, NodeId,
-    Reads, Violation,
+    Reads, VecMap, Violation,
 };
 
 use super::evidence::files;
@@ -18,9 +18,8 @@ use crate::redis::cluster::facts::ClusterFact::{
 use crate::redis::cluster::node::count;
 use crate::redis::facts::Fact::Cluster;
 use crate::redis::invariants::slot;
-use crate::redis::message::Message;
+use crate::redis::message::{Message, VOTES};
 use crate::redis::{RedisConfig, RedisNode};
-use crate::vec_map::VecMap;
 
 pub(super) const VOTES_KEPT: &str = "a node keeps the votes of an election that it has won \
                                      (Redis, cluster.c, clusterHandleSlaveFailover)";
@@ -145,6 +144,10 @@ impl Invariant<RedisNode> for WinnerHasMajority {
 
     fn reads_deliveries(&self) -> bool {
         true
+    }
+
+    fn deliveries(&self, _: &RedisConfig) -> Reads {
+        Reads::messages(VOTES)
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
@@ -288,6 +291,10 @@ impl Invariant<RedisNode> for OneOwnerPerEpoch {
 
     fn reads_deliveries(&self) -> bool {
         true
+    }
+
+    fn deliveries(&self, _: &RedisConfig) -> Reads {
+        Reads::messages(VOTES)
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {

@@ -74,42 +74,56 @@ pub(super) fn votes<'a>(look: &Step<'a>) -> impl Iterator<Item = Vote> + use<'a>
 
 /// A set with one bit for each node: a large cluster needs one for each pair of masters.
 #[derive(Clone, Debug, Default)]
-pub(super) struct NodeSet(Vec<u64>);
+pub(super) struct NodeSet {
+    /// The first 64 nodes, which need no allocation.
+    first: u64,
+    rest: Vec<u64>,
+}
 
 impl NodeSet {
     const fn bit(node: NodeId) -> u64 {
         1 << (node.number() % 64)
     }
 
-    pub(super) fn insert(&mut self, node: NodeId) {
-        let index = node.index() / 64;
-        if self.0.len() <= index {
-            self.0.resize(index + 1, 0);
+    /// The index in `rest`; `None` for one of the first nodes.
+    fn place(node: NodeId) -> Option<usize> {
+        (node.index() / 64).checked_sub(1)
+    }
+
+    fn word_mut(&mut self, node: NodeId) -> &mut u64 {
+        let Some(index) = Self::place(node) else { return &mut self.first };
+        if self.rest.len() <= index {
+            self.rest.resize(index + 1, 0);
         }
-        self.0[index] |= Self::bit(node);
+        &mut self.rest[index]
+    }
+
+    pub(super) fn insert(&mut self, node: NodeId) {
+        *self.word_mut(node) |= Self::bit(node);
     }
 
     pub(super) fn remove(&mut self, node: NodeId) {
-        if let Some(word) = self.0.get_mut(node.index() / 64) {
-            *word &= !Self::bit(node);
-        }
+        *self.word_mut(node) &= !Self::bit(node);
     }
 
     pub(super) fn insert_all(&mut self, other: &Self) {
-        self.0.resize(self.0.len().max(other.0.len()), 0);
-        self.0.iter_mut().zip(&other.0).for_each(|(own, word)| *own |= word);
+        self.first |= other.first;
+        self.rest.resize(self.rest.len().max(other.rest.len()), 0);
+        self.rest.iter_mut().zip(&other.rest).for_each(|(own, word)| *own |= word);
     }
 
     pub(super) fn remove_all(&mut self, other: &Self) {
-        self.0.iter_mut().zip(&other.0).for_each(|(own, word)| *own &= !word);
+        self.first &= !other.first;
+        self.rest.iter_mut().zip(&other.rest).for_each(|(own, word)| *own &= !word);
     }
 
     pub(super) fn contains(&self, node: NodeId) -> bool {
-        self.0.get(node.index() / 64).is_some_and(|word| word & Self::bit(node) != 0)
+        let word = Self::place(node).map_or(Some(&self.first), |index| self.rest.get(index));
+        word.is_some_and(|word| word & Self::bit(node) != 0)
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.0.iter().all(|word| *word == 0)
+        self.first == 0 && self.rest.iter().all(|word| *word == 0)
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use sim_engine::{
     Delivery, Duration, Effect, EventId, Instant, Invariant, InvariantInfo, LinkId, Moment, NodeId,
-    Reads, Violation,
+    Reads, VecMap, Violation,
 };
 
 use super::evidence::{NodeSet, Output, files, packet};
@@ -13,9 +13,9 @@ use crate::kit::safety;
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::node::count;
 use crate::redis::invariants::{own_config, slot};
-use crate::redis::message::Message;
+use crate::redis::message::{BUS_PONGS, Message};
+use crate::redis::roles::RedisRole;
 use crate::redis::{Port, RedisConfig, RedisNode};
-use crate::vec_map::VecMap;
 
 /// Counts the reports in the gossip that was delivered, and the masters on the disk.
 #[derive(Debug, Default)]
@@ -81,8 +81,9 @@ impl Quorum {
 
 impl Inbox {
     fn read_up_to(&mut self, event: EventId, validity: Duration) {
-        let due = self.unread.partition_point(|section| section.event <= event);
-        for section in self.unread.drain(..due) {
+        while self.unread.front().is_some_and(|section| section.event <= event)
+            && let Some(section) = self.unread.pop_front()
+        {
             self.now = section.reports.at;
             let earlier = self.reports.entry(section.from).or_default();
             earlier.retain_mut(|reports| {
@@ -132,6 +133,10 @@ impl FailNeedsMajority {
 impl Invariant<RedisNode> for FailNeedsMajority {
     fn name(&self) -> &'static str {
         Self::INFO.name
+    }
+
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Server(_))
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
@@ -283,8 +288,16 @@ impl Invariant<RedisNode> for FailIsBroadcast {
         Self::INFO.name
     }
 
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Server(_))
+    }
+
     fn reads_deliveries(&self) -> bool {
         true
+    }
+
+    fn deliveries(&self, _: &RedisConfig) -> Reads {
+        Reads::messages(BUS_PONGS)
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {

@@ -1,7 +1,7 @@
 //! When a node refuses commands.
 
 use sim_engine::{
-    Delivery, Instant, Invariant, InvariantInfo, Moment, NodeId, Reads, Topics, Violation,
+    Delivery, Instant, Invariant, InvariantInfo, Moment, NodeId, Reads, Topics, VecMap, Violation,
 };
 
 use super::silence::Silence;
@@ -11,9 +11,9 @@ use crate::redis::cluster::facts::{ClusterFact, FAILURES};
 use crate::redis::cluster::node::{Health, count};
 use crate::redis::facts::Fact;
 use crate::redis::invariants::own_config;
+use crate::redis::message::{BUS_PINGS, CONFIRMATIONS};
 use crate::redis::state::cluster::Slots;
 use crate::redis::{RedisConfig, RedisNode};
-use crate::vec_map::VecMap;
 
 /// The steps in which the flags or the state of a node can change.
 const CHANGES: Reads = Reads::facts(FAILURES).and(Reads::INCARNATIONS);
@@ -77,7 +77,7 @@ impl Invariant<RedisNode> for ClusterState {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        CHANGES.and(Reads::MESSAGES).and(Reads::facts(Topics::OTHER))
+        CHANGES.and(Reads::messages(BUS_PINGS.and(CONFIRMATIONS))).and(Reads::facts(Topics::OTHER))
     }
 
     fn reads_deliveries(&self) -> bool {

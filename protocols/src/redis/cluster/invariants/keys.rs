@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{
-    Delivery, End, EventId, Instant, Invariant, InvariantInfo, Key, Moment, NodeId, Reads,
+    Delivery, End, EventId, Instant, Invariant, InvariantInfo, Key, Moment, NodeId, Reads, VecMap,
     Violation,
 };
 
@@ -18,11 +18,10 @@ use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::node::Member;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::slot;
-use crate::redis::message::Message;
+use crate::redis::message::{COMMANDS, Message};
 use crate::redis::state::cluster::{ClusterCommand, Migration, NodesConf, Slots, slot_of};
 use crate::redis::state::{Command, Keyspace};
 use crate::redis::{RedisConfig, RedisNode};
-use crate::vec_map::VecMap;
 
 const PREVIOUS_SHARD: &str = "a replica can be promoted before it has replaced the data of its \
                               previous master (Redis, cluster.c, clusterSetMaster)";
@@ -266,6 +265,10 @@ impl Invariant<RedisNode> for KeysAtOwner {
 
     fn reads_deliveries(&self) -> bool {
         true
+    }
+
+    fn deliveries(&self, _: &RedisConfig) -> Reads {
+        Reads::messages(COMMANDS)
     }
 
     fn commanded(&mut self, _: Instant, node: NodeId, admin: &Admin) {

@@ -1,6 +1,6 @@
 //! The links of the bus whose other end has vanished without a reset.
 
-use sim_engine::{Delivery, Instant, Moment, NodeId, Recovery};
+use sim_engine::{Delivery, Instant, Moment, NodeId, Recovery, VecMap};
 
 use super::silence::DETECTION;
 use super::{Step, member};
@@ -9,7 +9,6 @@ use crate::redis::cluster::node::Member;
 use crate::redis::invariants::{config_of, slot};
 use crate::redis::message::Message;
 use crate::redis::roles::servers;
-use crate::vec_map::VecMap;
 
 pub(super) const LOST_PING: &str = "a node whose ping was lost with the power of its peer sends no \
                                     other while that peer keeps sending (Redis, cluster.c, \

@@ -1,6 +1,6 @@
 //! The time that a cluster needs after its faults, and the conditions for progress.
 
-use sim_engine::{DiskSpec, Duration, Link, NodeId, Recovery};
+use sim_engine::{DiskSpec, Duration, Link, NodeId, Recovery, VecMap};
 
 use super::member;
 use super::strangers::joins;
@@ -10,7 +10,6 @@ use crate::redis::invariants::{CRON, SNAPSHOT_MIN, server_fault};
 use crate::redis::own_config::Extremes;
 use crate::redis::roles::servers;
 use crate::redis::{RedisConfig, RedisNode};
-use crate::vec_map::VecMap;
 
 /// The times of a cluster without faults.
 #[derive(Clone, Copy, Debug)]

@@ -13,7 +13,7 @@ use crate::redis::admin::Admin;
 use crate::redis::cluster::layout::settings;
 use crate::redis::cluster::node::{Member, count};
 use crate::redis::invariants::{config_of, slot};
-use crate::redis::message::Message;
+use crate::redis::message::{Message, STREAM};
 use crate::redis::state::cluster::SLOTS;
 use crate::redis::{RedisConfig, RedisNode};
 
@@ -121,6 +121,10 @@ impl Invariant<RedisNode> for MasterReplaced {
 
     fn reads_deliveries(&self) -> bool {
         true
+    }
+
+    fn deliveries(&self, _: &RedisConfig) -> Reads {
+        Reads::messages(STREAM)
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {

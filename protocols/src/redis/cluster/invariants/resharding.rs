@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Delivery, Invariant, InvariantInfo, Key, Moment, NodeId, Violation};
+use sim_engine::{Delivery, Invariant, InvariantInfo, Key, Moment, NodeId, VecMap, Violation};
 
 use super::evidence::{files, packet};
 use super::{Findings, Step, member, violation};
@@ -12,9 +12,9 @@ use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::slot;
 use crate::redis::message::Message;
+use crate::redis::roles::RedisRole;
 use crate::redis::state::cluster::{NodesConf, Slots, slot_of};
 use crate::redis::state::{Item, Keyspace};
-use crate::vec_map::VecMap;
 
 pub(super) const OLD_SNAPSHOT: &str = "a restart brings back the keys that have moved since the \
                                        last snapshot (Redis, server.c, loadDataFromDisk)";
@@ -148,6 +148,10 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
         Self::INFO.name
     }
 
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        matches!(role, RedisRole::Server(_))
+    }
+
     fn reads_deliveries(&self) -> bool {
         true
     }
@@ -167,7 +171,7 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
         let Some(node) = member(delivery.memory(delivery.to)) else { return };
         let keys = node.server.keyspace();
         if !keys.is_empty()
-            && node.conf().map.owners(&claim.slots).any(|owner| owner == Some(delivery.to))
+            && !node.conf().map.all_owners(&claim.slots, |owner| owner != Some(delivery.to))
         {
             // Either side can have opened the slot, also if no key has moved.
             let target = member(delivery.memory(claim.owner));

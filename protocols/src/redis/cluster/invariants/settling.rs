@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 
 use sim_engine::{
-    Delivery, Duration, Excuse, Instant, Invariant, NodeId, Reads, Recovery, Violation,
+    Delivery, Duration, Excuse, Instant, Invariant, NodeId, Reads, Recovery, VecMap, Violation,
 };
 
 use super::Step;
@@ -24,7 +24,6 @@ use crate::redis::message::Message;
 use crate::redis::roles::servers;
 use crate::redis::state::cluster::NodesConf;
 use crate::redis::{RedisConfig, RedisNode};
-use crate::vec_map::VecMap;
 
 pub(super) const BORROWED_EPOCH: &str = "a node takes the epoch in the packet of a replica for \
                                          that of its sender (Redis, cluster.c, \

@@ -1,6 +1,6 @@
 //! The masters from which a node hears nothing, whatever flags it gives them.
 
-use sim_engine::{Delivery, Duration, EventId, Instant, Moment, NodeId, Violation};
+use sim_engine::{Delivery, Duration, EventId, Instant, Moment, NodeId, VecMap, Violation};
 
 use super::evidence::Output;
 use super::{Step, violation};
@@ -9,7 +9,6 @@ use crate::redis::cluster::node::{TICK, count};
 use crate::redis::invariants::{own_config, slot};
 use crate::redis::message::Message;
 use crate::redis::state::Reply;
-use crate::vec_map::VecMap;
 
 /// A node notices a timeout in its next periodic work, which can be slightly late.
 pub(super) const DETECTION: Duration = TICK.times(2);
@@ -62,6 +61,9 @@ impl Silence {
 }
 
 fn is_minority(pings: &VecMap<NodeId, Ping>, look: &Step<'_>) -> bool {
+    if pings.is_empty() {
+        return false;
+    }
     let file = &look.durable(look.node).nodes;
     let machine = look.machine(look.node);
     let limit = own_config(look).cluster.node_timeout + DETECTION;

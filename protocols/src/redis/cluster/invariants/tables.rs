@@ -89,7 +89,9 @@ impl Arrival {
             owner.is_some_and(is_recent) || part.all(|slot| before.is_importing(slot))
         };
         let is_range_settled = |range| after.map.parts(range).all(is_settled);
-        is_recent(self.subject) && self.claim.slots.ranges().all(is_range_settled)
+        let slots = &self.claim.slots;
+        let are_recent = after.map.all_owners(slots, |owner| owner.is_some_and(is_recent));
+        is_recent(self.subject) && (are_recent || slots.ranges().all(is_range_settled))
     }
 
     /// Only a sender that has become a replica leaves slots without an owner, and only an

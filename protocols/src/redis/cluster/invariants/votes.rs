@@ -2,17 +2,16 @@
 
 use sim_engine::{
     Delivery, EventId, Evidence, Instant, Invariant, InvariantInfo, Meaning, Moment, NodeId, Reads,
-    Violation,
+    VecMap, Violation,
 };
 
 use super::evidence::{Vote, files, votes};
 use super::{Findings, Step, violation};
 use crate::kit::safety;
 use crate::redis::invariants::{own_config, slot};
-use crate::redis::message::Message;
+use crate::redis::message::{Message, VOTE_REQUESTS, VOTES};
 use crate::redis::state::cluster::{Claim, NodesConf};
 use crate::redis::{RedisConfig, RedisNode};
-use crate::vec_map::VecMap;
 
 const VOTE_TIME_LOST: &str = "the time of a vote does not survive a restart (Redis, cluster.c, \
                               clusterGenNodesDescription)";
@@ -56,7 +55,7 @@ impl Invariant<RedisNode> for VoteUniqueness {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::FACTS.and(Reads::MESSAGES).and(Reads::DISKS)
+        Reads::FACTS.and(Reads::messages(VOTES)).and(Reads::DISKS)
     }
 
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
@@ -174,11 +173,15 @@ impl Invariant<RedisNode> for VoteRules {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::FACTS.and(Reads::MESSAGES).and(Reads::DISKS).and(Reads::INCARNATIONS)
+        Reads::FACTS.and(Reads::messages(VOTES)).and(Reads::DISKS).and(Reads::INCARNATIONS)
     }
 
     fn reads_deliveries(&self) -> bool {
         true
+    }
+
+    fn deliveries(&self, _: &RedisConfig) -> Reads {
+        Reads::messages(VOTE_REQUESTS)
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {

@@ -22,7 +22,7 @@ impl Member {
             self.expire_reports(cx);
         }
         let timeout = node_timeout(cx);
-        for (&peer, ping) in &self.pings {
+        for (&peer, ping) in self.pings.iter() {
             if cx.monotonic().since(ping.silent_since) > timeout && !self.is_failing(peer) {
                 self.pfail.insert(peer);
                 self.health = None;

@@ -111,9 +111,14 @@ impl Pongs {
     fn merge(&mut self, gossip: &Gossip, limit: u32, suspected: &[NodeId]) {
         let kept: Vec<_> = suspected.iter().map(|node| (*node, self.times[node.index()])).collect();
         let mut rest = gossip.pongs.as_slice();
+        let accept = |own: &mut u32, time: u32| {
+            *own = (*own).max(if time <= limit { time } else { 0 });
+        };
         for run in &gossip.drawn {
-            for (own, &time) in self.times[indexes(run)].iter_mut().zip(rest) {
-                *own = (*own).max(if time <= limit { time } else { 0 });
+            // For a single node, the setup of a vectorized loop costs more than its work.
+            match &mut self.times[indexes(run)] {
+                [own] => accept(own, rest[0]),
+                all => all.iter_mut().zip(rest).for_each(|(own, time)| accept(own, *time)),
             }
             rest = &rest[run.len()..];
         }
@@ -131,10 +136,13 @@ impl Member {
         // (`clusterSendPing`).
         let wanted = (known / 10).max(3).min(known.saturating_sub(2));
         let drawn = if known <= SMALL { self.draw_nodes(cx, wanted) } else { draw_run(cx, wanted) };
-        let mut pongs = Vec::with_capacity(drawn.iter().map(Range::len).sum());
+        let mut pongs = Vec::with_capacity(usize::try_from(wanted).unwrap_or(0));
         let mut failing = drawn_keys(&self.fail, &drawn);
         for run in &drawn {
-            pongs.extend(self.pongs.times[indexes(run)].iter().map(|time| on_wire(*time)));
+            match &self.pongs.times[indexes(run)] {
+                [time] => pongs.push(on_wire(*time)),
+                all => pongs.extend(all.iter().map(|time| on_wire(*time))),
+            }
         }
         let is_drawn = |node: &NodeId| drawn.iter().any(|run| run.contains(&node.number()));
         failing

@@ -1,5 +1,7 @@
 //! What figures show of a node.
 
+use std::hash::{Hash, Hasher};
+
 use sim_engine::{
     Detail, Key, LedShards, Meaning, NodeId, NodeView, RoleClass, Row, Standing, Tone,
 };
@@ -7,11 +9,43 @@ use sim_engine::{
 use super::Member;
 use crate::kit::ToDetail;
 use crate::redis::state::Reply;
-use crate::redis::state::cluster::{Migration, SLOTS, key_slot};
+use crate::redis::state::cluster::{Claim, Migration, NodesConf, SLOTS, key_slot};
 use crate::redis::{Cx, Fact};
 
 /// Figures name no key of a master that has more.
 const KEYS_NAMED: u64 = 8;
+/// The player shows the values of this many keys.
+const VALUES_SHOWN: usize = 6;
+
+/// The slots that a node leads. The engine reads them after each step.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct LedSlots(Vec<LedShards>);
+
+impl LedSlots {
+    /// A master hands over the slots that it migrates: their target learns first that it owns them.
+    pub(super) fn of(node: NodeId, claim: &Claim, conf: &NodesConf) -> Self {
+        let mut led = Vec::new();
+        if claim.owner == node {
+            for slots in claim.slots.ranges() {
+                led.push(LedShards::new(slots.start.into()..slots.end.into()));
+            }
+            for (slot, state) in &conf.open {
+                if let Migration::Migrating(target) = *state
+                    && claim.slots.contains(*slot)
+                {
+                    led.push(LedShards::handover((*slot).into(), target));
+                }
+            }
+        }
+        led.push(LedShards::existing(0..SLOTS.into()));
+        Self(led)
+    }
+}
+
+/// They follow from the rest of the state.
+impl Hash for LedSlots {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
 
 impl Member {
     /// The reply to `CLUSTER INFO`, without its statistics.
@@ -49,19 +83,8 @@ impl Member {
         Standing { role, class, leads, epoch: epoch.into() }
     }
 
-    /// Returns the slots of a master. It hands over those that it migrates: their target learns
-    /// first that it owns them.
     pub(in crate::redis) fn led_slots(&self) -> impl Iterator<Item = LedShards> {
-        let is_master = self.claim.owner == self.id;
-        let own = self.claim.slots.ranges().filter(move |_| is_master);
-        let own = own.map(|slots| LedShards::new(slots.start.into()..slots.end.into()));
-        let handovers = self.conf().open.iter().filter_map(move |(slot, state)| match state {
-            Migration::Migrating(target) if is_master && self.claim.slots.contains(*slot) => {
-                Some(LedShards::handover((*slot).into(), *target))
-            }
-            Migration::Migrating(_) | Migration::Importing => None,
-        });
-        own.chain(handovers).chain([LedShards::existing(0..SLOTS.into())])
+        self.led.0.iter().cloned()
     }
 
     fn slots_row(&self) -> Row {
@@ -97,6 +120,18 @@ impl Member {
             Row::plain("keys", self.server.keyspace().len().to_string()),
         ];
         NodeView { cells: Vec::new(), rows }
+    }
+
+    /// Returns the first keys with their values, if there are any.
+    pub(in crate::redis) fn values_row(&self) -> Option<Row> {
+        let mut items = self.server.keyspace().iter();
+        let first = items.by_ref().take(VALUES_SHOWN);
+        let mut texts: Vec<String> =
+            first.map(|(key, item)| format!("{key}={}", item.value)).collect();
+        if items.next().is_some() {
+            texts.push("…".to_owned());
+        }
+        (!texts.is_empty()).then(|| Row::plain("values", texts.join(" ")))
     }
 
     pub(in crate::redis) fn meanings(&self) -> Vec<Meaning> {

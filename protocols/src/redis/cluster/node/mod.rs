@@ -25,11 +25,12 @@ pub(super) use migration::ONLY_MASTERS;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use sim_engine::{Duration, Event, Instant, NodeId, Ticket};
+use sim_engine::{Duration, Event, Instant, NodeId, Ticket, VecMap};
 
 use self::commands::Request;
 use self::election::Election;
 use self::gossip::Pongs;
+use self::inspection::LedSlots;
 use self::manual::Manual;
 use self::migration::Transfer;
 use self::pings::{Handshake, Link, Ping};
@@ -59,14 +60,16 @@ pub struct Member {
     is_edited: bool,
     /// The claim in the headers of this node; derived from `nodes.conf`.
     claim: Claim,
+    /// Derived from `nodes.conf` when that is saved.
+    led: LedSlots,
     /// The known nodes, with this one.
     nodes: Vec<NodeId>,
     /// The number of servers in the run.
     servers: u32,
     ticks: u64,
-    links: BTreeMap<NodeId, Link>,
-    handshakes: BTreeMap<NodeId, Handshake>,
-    pings: BTreeMap<NodeId, Ping>,
+    links: VecMap<NodeId, Link>,
+    handshakes: VecMap<NodeId, Handshake>,
+    pings: VecMap<NodeId, Ping>,
     pongs: Pongs,
     pub(super) pfail: BTreeSet<NodeId>,
     /// The nodes with FAIL, and since when.
@@ -82,16 +85,16 @@ pub struct Member {
     start_ends_at: Instant,
     rejoins_at: Instant,
     /// The offsets of the other replicas of the same master.
-    offsets: BTreeMap<NodeId, u64>,
+    offsets: VecMap<NodeId, u64>,
     /// `repl_down_since`: when this replica last lost the stream of a master. `None` if it has
     /// had none since it started or was a master.
     stream_lost_at: Option<Instant>,
     election: Election,
     /// The last vote for a replica of each master.
-    voted_at: BTreeMap<NodeId, Instant>,
+    voted_at: VecMap<NodeId, Instant>,
     manual: Option<Manual>,
     /// The masters without replicas, and since when.
-    orphans: BTreeMap<NodeId, Instant>,
+    orphans: VecMap<NodeId, Instant>,
     transfer: Option<Transfer>,
     /// The commands that wait for the end of a `MIGRATE` or of a manual failover.
     blocked: VecDeque<Request>,
@@ -104,7 +107,7 @@ pub struct Member {
     /// The nodes that have connected while this one loads its keys.
     unanswered: BTreeSet<NodeId>,
     /// The IDs that gossip must not add, and until when.
-    banned: BTreeMap<(NodeId, u32), Instant>,
+    banned: VecMap<(NodeId, u32), Instant>,
 }
 
 impl Member {
@@ -213,6 +216,7 @@ impl Member {
     /// change. Later messages wait until it is on disk.
     fn save(&mut self, out: &mut Out) {
         if std::mem::take(&mut self.is_edited) {
+            self.led = LedSlots::of(self.id, &self.claim, self.conf());
             let file = Box::new(self.conf().clone());
             let change = Change::Nodes(Edit::Create(file));
             self.unsynced = Some(out.persist_with_ticket(&mut self.disk, change));

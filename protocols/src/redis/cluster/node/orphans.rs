@@ -1,8 +1,6 @@
 //! Replica migration: a master that has lost its replicas gets one from another master.
 
-use std::collections::BTreeMap;
-
-use sim_engine::{Duration, NodeId};
+use sim_engine::{Duration, NodeId, VecMap};
 
 use super::Member;
 use crate::redis::cluster::facts::ClusterFact;
@@ -38,7 +36,7 @@ impl Member {
             conf.has_slots(*it) && conf.is_replicated(*it) && replicas[it.index()] == 0
         };
         let since = |node| (node, self.orphans.get(&node).copied().unwrap_or(now));
-        let orphans: BTreeMap<_, _> = running().filter(is_orphan).map(since).collect();
+        let orphans: VecMap<_, _> = running().filter(is_orphan).map(since).collect();
         let most = running().map(|node| replicas[node.index()]).max().unwrap_or(0);
         // Redis updates the times only then, so a second migration to a master need not wait.
         if orphans.is_empty() || most < 2 || replicas[master.index()] < most {

@@ -45,7 +45,7 @@ impl Member {
         let claim = &header.claim;
         let conf = self.conf();
         if conf.slot_count(claim.owner) == claim.slots.len()
-            && conf.map.owners(&claim.slots).all(|owner| owner == Some(claim.owner))
+            && conf.map.all_owners(&claim.slots, |owner| owner == Some(claim.owner))
         {
             return;
         }

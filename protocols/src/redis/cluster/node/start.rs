@@ -1,12 +1,13 @@
 //! The start of a node, with the table on its disk.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
-use sim_engine::{Duration, Event, Instant, LinkId};
+use sim_engine::{Duration, Event, Instant, LinkId, VecMap};
 
 use super::election::Election;
 use super::gossip::Pongs;
 use super::identity::new_id;
+use super::inspection::LedSlots;
 use super::suspicions::Reports;
 use super::{Member, TICK, count};
 use crate::redis::cluster::layout;
@@ -55,18 +56,20 @@ impl Member {
             nodes: NodesConf::default(),
             ..disk.clone()
         };
+        let claim = conf.claim(id);
         let failed = disk.failed.iter().filter(|node| conf.knows(**node));
         Self {
             id,
             server: Server::boot(cx, &data),
             is_edited: true,
-            claim: conf.claim(id),
+            led: LedSlots::of(id, &claim, &conf),
+            claim,
             nodes: conf.nodes().collect(),
             servers: count(servers(cx.node_list())),
             ticks: 0,
-            links: BTreeMap::new(),
-            handshakes: BTreeMap::new(),
-            pings: BTreeMap::new(),
+            links: VecMap::new(),
+            handshakes: VecMap::new(),
+            pings: VecMap::new(),
             pongs: Pongs::new(cx, &conf),
             pfail: BTreeSet::new(),
             fail: failed.map(|node| (*node, cx.monotonic())).collect(),
@@ -77,19 +80,19 @@ impl Member {
             start_ends_at: cx.monotonic()
                 + if is_running { Duration::ZERO } else { WRITABLE_DELAY },
             rejoins_at: Instant::ZERO,
-            offsets: BTreeMap::new(),
+            offsets: VecMap::new(),
             stream_lost_at: None,
             election: Election::default(),
-            voted_at: BTreeMap::new(),
+            voted_at: VecMap::new(),
             manual: None,
-            orphans: BTreeMap::new(),
+            orphans: VecMap::new(),
             transfer: None,
             blocked: VecDeque::new(),
             asking: None,
             unsynced: None,
             has_lost_table: !is_member && !is_first,
             unanswered: BTreeSet::new(),
-            banned: BTreeMap::new(),
+            banned: VecMap::new(),
             disk: Disk { nodes: conf, ..Disk::default() },
         }
     }

@@ -1,5 +1,7 @@
 //! What the settings of a master promise about its files. A crash excuses no write that they cover.
 
+use std::sync::Arc;
+
 use sim_engine::{Duration, Instant, Look, Reads, Violation};
 
 use super::{AcknowledgedWrites, slot};
@@ -39,6 +41,8 @@ impl Policy {
 #[derive(Clone, Debug)]
 pub(super) struct Duties {
     policy: Policy,
+    /// The source of the policy; `None` for the settings of the system.
+    own_config: Option<Arc<RedisConfig>>,
     started_at: Instant,
     /// The policy covers the writes that it has confirmed after this time.
     since: Instant,
@@ -125,9 +129,9 @@ impl AcknowledgedWrites {
     /// Notes a step of a server.
     pub(super) fn note_duties(&mut self, look: &Look<'_, RedisNode>, server: &Server) {
         let config = server.own_config.as_deref().unwrap_or(look.config());
-        let policy = Policy::of(config);
         let duties = slot(&mut self.files, look.node).duties.get_or_insert_with(|| Duties {
-            policy,
+            policy: Policy::of(config),
+            own_config: server.own_config.clone(),
             started_at: look.at,
             since: look.at,
             free_since: None,
@@ -137,9 +141,16 @@ impl AcknowledgedWrites {
                 && server.saved() != look.durable(look.node).append_only.as_ref(),
             digests: Vec::new(),
         });
+        let known = duties.own_config.as_ref().map(Arc::as_ptr);
+        if known != server.own_config.as_ref().map(Arc::as_ptr) {
+            duties.own_config.clone_from(&server.own_config);
+            let before = std::mem::replace(&mut duties.policy, Policy::of(config));
+            if before != duties.policy {
+                duties.since = look.at;
+            }
+        }
         // The files of a replica are replaced with each snapshot of its master.
-        if policy != duties.policy || server.master().is_some() || server.is_rewriting() {
-            duties.policy = policy;
+        if server.master().is_some() || server.is_rewriting() {
             duties.since = look.at;
         }
         let free_since = duties.free_since.unwrap_or(look.at);

@@ -7,7 +7,7 @@ mod keys;
 
 use sim_engine::{
     Delivery, Duration, Effect, End, Ending, EventId, Instant, Invariant, Look, Meaning, Moment,
-    NodeId, Reads, Recovery, Released, Violation,
+    NodeId, Reads, Recovery, Released, VecMap, Violation,
 };
 
 use self::files::{ASSUMED_SYNC, Files};
@@ -21,12 +21,11 @@ use crate::kit::to_u64;
 use crate::redis::admin::Admin;
 use crate::redis::config::RedisConfig;
 use crate::redis::facts::Fact;
-use crate::redis::message::Message;
+use crate::redis::message::{COMMANDS, Message, REPLICATION, RESULTS};
 use crate::redis::roles::RedisRole;
 use crate::redis::server::{Replica, Server};
 use crate::redis::state::{Command, Entry, Position, ReplicaState, Reply};
 use crate::redis::{MasterLink, RedisNode};
-use crate::vec_map::VecMap;
 
 /// Every write that a client or an administrator saw succeed is in the history of a running server
 /// at the end, and no master drops it from its keys without a command.
@@ -103,6 +102,10 @@ impl Invariant<RedisNode> for AcknowledgedWrites {
 
     fn reads_deliveries(&self) -> bool {
         true
+    }
+
+    fn deliveries(&self, _: &RedisConfig) -> Reads {
+        Reads::messages(COMMANDS.and(REPLICATION))
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
@@ -256,7 +259,9 @@ impl AcknowledgedWrites {
         let is_known = awaited == elected.or(*successor);
         *successor = if is_known || server.is_in_coordinated_failover() { awaited } else { None };
         self.on_administrator(look, server);
-        for released in look.released {
+        let may_confirm = look.has(Reads::FACTS.and(Reads::messages(COMMANDS.and(RESULTS))));
+        let effects = if may_confirm { look.released } else { &[] };
+        for released in effects {
             let version = |holder: &mut Holder| holder.version_after(released.cause);
             let Some(request) = self.on_released(look, released, version) else { continue };
             // Otherwise the write or its reply has waited, and the step shows something else.

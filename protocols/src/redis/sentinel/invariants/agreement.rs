@@ -2,11 +2,12 @@
 
 use sim_engine::{
     Delivery, DiskSpec, Duration, End, EventId, Instant, Invariant, Link, Look, NodeId, NodeList,
-    Reads, Recovery, Violation,
+    Reads, Recovery, VecMap, Violation,
 };
 
 use super::forgotten::Forgotten;
 use super::overlap::{Failovers, View};
+use super::replies::hello_in;
 use super::reverted::Reverted;
 use crate::kit::{RecoveryWatch, connection_fault, node_fault};
 use crate::redis::MasterLink;
@@ -15,11 +16,10 @@ use crate::redis::config::RedisConfig;
 use crate::redis::events::FAILOVERS;
 use crate::redis::invariants::server_fault;
 use crate::redis::invariants::{server, time_to_catch_up};
-use crate::redis::message::Message;
+use crate::redis::message::{ALL_HELLOS, HELLOS, INFOS, Message, TRANSACTIONS};
 use crate::redis::own_config::Extremes;
 use crate::redis::roles::{RedisRole, sentinels, servers};
 use crate::redis::state::{Command, Hello};
-use crate::vec_map::VecMap;
 
 /// TILT, the correction of a second master, and connection attempts.
 const DELAYS: Duration = Duration::secs(30 + 28 + 8);
@@ -123,15 +123,21 @@ impl Invariant<RedisNode> for SentinelsAgree {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::facts(FAILOVERS).and(Reverted::READS).and(Reads::MESSAGES)
+        Reads::facts(FAILOVERS).and(Reverted::READS).and(Reads::messages(HELLOS))
     }
 
     fn reads_deliveries(&self) -> bool {
         true
     }
 
+    fn deliveries(&self, _: &RedisConfig) -> Reads {
+        Reads::messages(ALL_HELLOS.and(TRANSACTIONS).and(INFOS))
+    }
+
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
-        self.failovers.note(delivery);
+        if let Some(hello) = hello_in(delivery.message) {
+            return self.failovers.note(delivery, hello);
+        }
         self.reverted.delivered(delivery);
         self.forgotten.note(delivery);
     }
@@ -212,12 +218,13 @@ pub(in crate::redis::sentinel) fn recovery_time(
 /// Why the nodes may not agree, if so.
 pub(super) fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     let time = recovery.window.length();
-    let need = time_needed(&Extremes::after(recovery).longest);
+    let extremes = Extremes::after(recovery);
+    let need = time_needed(&extremes.longest);
     if time < need {
         return Some(format!("an agreement may need {need}, but the time limit is {time}"));
     }
     let reply = reply_time(recovery.usual_link(), recovery.usual_disk());
-    let down_after = Extremes::after(recovery).shortest.sentinel.down_after;
+    let down_after = extremes.shortest.sentinel.down_after;
     if reply >= down_after {
         return Some(format!("a reply may need {reply}, but down-after is {down_after}"));
     }

@@ -1,7 +1,8 @@
 //! Why a failed master was not replaced.
 
 use sim_engine::{
-    Delivery, Duration, End, Instant, Invariant, Look, Meaning, NodeId, Reads, Recovery, Violation,
+    Delivery, Duration, End, Instant, Invariant, Look, Meaning, NodeId, Reads, Recovery, VecMap,
+    Violation,
 };
 
 use super::demotions::Demotions;
@@ -9,6 +10,7 @@ use super::ending::SLACK;
 use super::hellos::Hellos;
 use super::overlap::{Failovers, OVERLAP, View};
 use super::promotable::has_candidate;
+use super::replies::hello_in;
 use super::reverted::Reverted;
 use super::sentinel;
 use super::silence::{PING_DELAY, Pongs};
@@ -20,11 +22,11 @@ use crate::redis::config::RedisConfig;
 use crate::redis::events::{FAILOVERS, OPINIONS, SentinelEvent};
 use crate::redis::facts::Fact;
 use crate::redis::invariants::server;
+use crate::redis::message::{ALL_HELLOS, PING_REPLIES, TRANSACTIONS, VOTE_REQUESTS, VOTES};
 use crate::redis::roles::sentinels;
 use crate::redis::sentinel::link::PENDING_MAX;
 use crate::redis::sentinel::{Phase, Sentinel};
 use crate::redis::state::SubjectKind;
-use crate::vec_map::VecMap;
 
 /// A failover without obstacles is shorter.
 const PATIENCE: Duration = Duration::secs(4);
@@ -180,11 +182,20 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
         true
     }
 
+    fn deliveries(&self, _: &RedisConfig) -> Reads {
+        Reads::messages(
+            ALL_HELLOS.and(TRANSACTIONS).and(VOTE_REQUESTS).and(VOTES).and(PING_REPLIES),
+        )
+    }
+
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
-        self.failovers.note(delivery);
+        if let Some(hello) = hello_in(delivery.message) {
+            self.failovers.note(delivery, hello);
+            self.hellos.note(delivery, hello);
+            return;
+        }
         self.reverted.delivered(delivery);
         self.demotions.delivered(delivery);
-        self.hellos.note(delivery);
         self.splits.note(delivery);
         self.pongs.note(delivery);
     }

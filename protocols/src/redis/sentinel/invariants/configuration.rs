@@ -1,9 +1,10 @@
 //! The spreading of a new configuration, and the correction of servers that differ from it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use sim_engine::{
-    Duration, EventId, Instant, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation,
+    Duration, EventId, Instant, InvariantInfo, InvariantKind, Look, NodeId, Reads, VecMap,
+    Violation,
 };
 
 use super::unsaved::{UNSAVED, Unsaved};
@@ -14,7 +15,6 @@ use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::roles::RedisRole;
 use crate::redis::state::SubjectKind;
-use crate::vec_map::VecMap;
 
 /// Clients get the address of a new master only when it accepts writes.
 #[derive(Debug, Default)]
@@ -105,7 +105,7 @@ impl FactInvariant<RedisNode> for ConfigEpochOrder {
 #[derive(Debug, Default)]
 pub struct PatientConversion {
     /// Since when a Sentinel has seen the wrong role of a server.
-    wrong: BTreeMap<(NodeId, NodeId), Instant>,
+    wrong: VecMap<(NodeId, NodeId), Instant>,
 }
 
 /// The documented delay, by the clock of the Sentinel.

@@ -1,8 +1,6 @@
 //! The promoted servers that a Sentinel has made replicas again.
 
-use std::collections::BTreeMap;
-
-use sim_engine::{Delivery, Instant, Look, NodeId, Reads};
+use sim_engine::{Delivery, Instant, Look, NodeId, Reads, VecMap};
 
 use super::hellos::Hellos;
 use super::overlap::View;
@@ -19,14 +17,14 @@ const UNAWARE: &str = "a Sentinel that has missed a failover can make the new ma
 #[derive(Clone, Debug, Default)]
 pub(super) struct Demotions {
     /// The servers whose last change of role was a promotion by a Sentinel, and its time.
-    promoted: BTreeMap<NodeId, Instant>,
+    promoted: VecMap<NodeId, Instant>,
     /// The last promotion by each Sentinel.
-    choices: BTreeMap<NodeId, Choice>,
+    choices: VecMap<NodeId, Choice>,
     /// The configuration epoch that had reached a Sentinel when it last sent `REPLICAOF` to a
     /// server, by Sentinel and server.
-    known_epochs: BTreeMap<(NodeId, NodeId), u64>,
+    known_epochs: VecMap<(NodeId, NodeId), u64>,
     /// The promoted servers that were then told to follow another master.
-    demoted: BTreeMap<NodeId, Demotion>,
+    demoted: VecMap<NodeId, Demotion>,
 }
 
 #[derive(Clone, Copy, Debug)]

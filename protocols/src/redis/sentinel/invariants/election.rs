@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{
     Delivery, EventId, Evidence, InvariantInfo, InvariantKind, Look, Meaning, NodeId, Reads,
-    Violation,
+    VecMap, Violation,
 };
 
 use super::unsaved::{UNSAVED, Unsaved};
@@ -17,7 +17,6 @@ use crate::redis::facts::Fact;
 use crate::redis::invariants::own_config;
 use crate::redis::roles::RedisRole;
 use crate::redis::sentinel::start::configured;
-use crate::vec_map::VecMap;
 
 /// Two leaders of one epoch could promote two replicas, and neither configuration would win.
 #[derive(Debug, Default)]

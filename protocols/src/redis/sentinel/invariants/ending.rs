@@ -11,6 +11,7 @@ use crate::redis::config::RedisConfig;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::{own_config, slot};
+use crate::redis::message::PING_REPLIES;
 use crate::redis::roles::RedisRole;
 use crate::redis::sentinel::Phase;
 
@@ -68,6 +69,10 @@ impl Invariant<RedisNode> for FailoversEnd {
 
     fn reads_deliveries(&self) -> bool {
         true
+    }
+
+    fn deliveries(&self, _: &RedisConfig) -> Reads {
+        Reads::messages(PING_REPLIES)
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {

@@ -1,7 +1,8 @@
 //! The course of a failover.
 
 use sim_engine::{
-    EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Reads, Violation,
+    EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Reads, VecMap,
+    Violation,
 };
 
 use super::reverted::{Assignment, assignment};
@@ -12,9 +13,8 @@ use crate::redis::config::RedisConfig;
 use crate::redis::events::{FAILOVERS, SentinelEvent};
 use crate::redis::facts::Fact;
 use crate::redis::invariants::{has_waited, own_config};
-use crate::redis::message::Message;
+use crate::redis::message::{Message, TRANSACTIONS};
 use crate::redis::roles::RedisRole;
-use crate::vec_map::VecMap;
 
 /// Replicas that synchronize may be unable to answer reads, so their number is limited.
 #[derive(Debug, Default)]
@@ -63,7 +63,7 @@ impl Invariant<RedisNode> for SyncsSent {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::FACTS.and(Reads::MESSAGES)
+        Reads::FACTS.and(Reads::messages(TRANSACTIONS))
     }
 
     fn reads_role(&self, role: &RedisRole) -> bool {

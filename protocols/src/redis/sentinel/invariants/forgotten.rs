@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Delivery, Look, NodeId, Recovery};
+use sim_engine::{Delivery, Look, NodeId, Recovery, VecMap};
 
 use super::sentinel;
 use crate::redis::RedisNode;
@@ -12,7 +12,6 @@ use crate::redis::message::Message;
 use crate::redis::roles::{sentinels, servers};
 use crate::redis::sentinel::start::configured;
 use crate::redis::state::Reply;
-use crate::vec_map::VecMap;
 
 const FORGOTTEN: &str = "after SENTINEL RESET, only the replicas of the master are discovered \
                          again (Redis, sentinel.c, sentinelResetMaster)";

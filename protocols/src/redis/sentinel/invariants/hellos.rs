@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use sim_engine::{Delivery, Look, Moment, NodeId};
 
 use super::overlap::View;
-use super::replies::hello_in;
 use crate::redis::RedisNode;
 use crate::redis::invariants::slot;
 use crate::redis::roles::sentinels;
+use crate::redis::state::Hello;
 
 /// The delivered hello messages.
 #[derive(Clone, Debug, Default)]
@@ -36,8 +36,7 @@ struct Identity {
 }
 
 impl Hellos {
-    pub(super) fn note(&mut self, delivery: &Delivery<'_, RedisNode>) {
-        let Some(hello) = hello_in(delivery.message) else { return };
+    pub(super) fn note(&mut self, delivery: &Delivery<'_, RedisNode>, hello: &Hello) {
         if hello.sentinel == delivery.from {
             *slot(&mut self.published, hello.sentinel) = Some(View::of(hello));
         }

@@ -2,7 +2,7 @@
 
 use sim_engine::{
     Delivery, Duration, EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look, Moment,
-    NodeId, Reads, Violation,
+    NodeId, Reads, VecMap, Violation,
 };
 
 use super::emitter;
@@ -15,10 +15,9 @@ use crate::redis::config::RedisConfig;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::{has_waited, own_config, slot};
-use crate::redis::message::Message;
+use crate::redis::message::{INFOS, Message, PING_REPLIES, VOTES};
 use crate::redis::roles::RedisRole;
 use crate::redis::state::{Reply, Subject, SubjectKind};
-use crate::vec_map::VecMap;
 
 pub(super) const ODOWN_NEEDS_QUORUM: InvariantInfo = InvariantInfo {
     name: "odown-needs-quorum",
@@ -155,11 +154,15 @@ impl Invariant<RedisNode> for OdownAnswers {
     }
 
     fn reads(&self, _: &RedisConfig) -> Reads {
-        Reads::FACTS.and(Reads::MESSAGES).and(Reads::INCARNATIONS)
+        Reads::FACTS.and(Reads::messages(VOTES)).and(Reads::INCARNATIONS)
     }
 
     fn reads_deliveries(&self) -> bool {
         true
+    }
+
+    fn deliveries(&self, _: &RedisConfig) -> Reads {
+        Reads::messages(VOTES.and(PING_REPLIES).and(INFOS))
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Delivery, Look, NodeId, NodeList};
+use sim_engine::{Delivery, Look, NodeId, NodeList, VecMap};
 
-use super::replies::hello_in;
 use super::sentinel;
 use super::unsaved::Unsaved;
 use crate::redis::RedisNode;
@@ -13,7 +12,6 @@ use crate::redis::facts::Fact;
 use crate::redis::roles::{RedisRole, sentinels};
 use crate::redis::sentinel::start::first_master;
 use crate::redis::state::Hello;
-use crate::vec_map::VecMap;
 
 pub(super) const OVERLAP: &str = "overlapping failovers leave two masters in one epoch (Redis, \
                                   sentinel.c, sentinelProcessHelloMessage)";
@@ -101,8 +99,7 @@ impl Failovers {
     /// Notes a failover that restores the old master before the leader of the last one has
     /// finished. That leader adopts the new epoch, but does not switch: the old master is still its
     /// address (`sentinelProcessHelloMessage` in `sentinel.c`).
-    pub(super) fn note(&mut self, delivery: &Delivery<'_, RedisNode>) {
-        let Some(hello) = hello_in(delivery.message) else { return };
+    pub(super) fn note(&mut self, delivery: &Delivery<'_, RedisNode>, hello: &Hello) {
         self.unsaved.delivered(delivery);
         let Some(leader) = sentinel(delivery.memory(delivery.to)) else { return };
         let choice = leader.current_master();

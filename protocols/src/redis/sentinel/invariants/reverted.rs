@@ -1,8 +1,6 @@
 //! The promoted servers that have restarted as replicas.
 
-use std::collections::BTreeMap;
-
-use sim_engine::{Delivery, Instant, Look, Moment, NodeId, Reads};
+use sim_engine::{Delivery, Instant, Look, Moment, NodeId, Reads, VecMap};
 
 use crate::redis::RedisNode;
 use crate::redis::facts::Fact;
@@ -21,9 +19,9 @@ const LOST: &str = "a promoted server restarts as a replica if its disk has lost
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reverted {
     /// The servers whose last change of role was a promotion by a Sentinel.
-    promoted: BTreeMap<NodeId, Promotion>,
+    promoted: VecMap<NodeId, Promotion>,
     /// Those of them that a fault of the disk has let start as replicas since, and the limit.
-    restarted: BTreeMap<NodeId, &'static str>,
+    restarted: VecMap<NodeId, &'static str>,
 }
 
 #[derive(Clone, Copy, Debug)]

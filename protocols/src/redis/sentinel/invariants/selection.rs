@@ -5,17 +5,18 @@ use std::collections::BTreeSet;
 
 use sim_engine::{
     Delivery, Duration, Effect, EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look,
-    Moment, NodeId, Violation,
+    Moment, NodeId, Reads, VecMap, Violation,
 };
 
 use super::replies::{Heard, Replies, Report};
 use crate::redis::RedisNode;
+use crate::redis::config::RedisConfig;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::{has_waited, own_config, slot};
-use crate::redis::roles::{Port, servers};
+use crate::redis::message::{INFOS, PING_REPLIES};
+use crate::redis::roles::{Port, RedisRole, servers};
 use crate::redis::state::Subject;
-use crate::vec_map::VecMap;
 
 pub(super) const REPLICA_SELECTION: InvariantInfo = InvariantInfo {
     name: "replica-selection",
@@ -87,19 +88,10 @@ impl SelectedReplicas {
                 Effect::Dial { to, port } if look.memory(to).is_some() => {
                     self.open.insert(Connection { dialer: node, server: to, port });
                 }
-                Effect::Close(link) if link.is_dialed() => {
-                    self.open.remove(&Connection {
-                        dialer: node,
-                        server: link.peer,
-                        port: link.port,
-                    });
-                }
                 Effect::Close(link) => {
-                    self.open.remove(&Connection {
-                        dialer: link.peer,
-                        server: node,
-                        port: link.port,
-                    });
+                    let (dialer, server) =
+                        if link.is_dialed() { (node, link.peer) } else { (link.peer, node) };
+                    self.open.remove(&Connection { dialer, server, port: link.port });
                 }
                 _ => {}
             }
@@ -209,8 +201,20 @@ impl Invariant<RedisNode> for SelectedReplicas {
         REPLICA_SELECTION.name
     }
 
+    fn reads(&self, _: &RedisConfig) -> Reads {
+        Reads::FACTS.and(Reads::INCARNATIONS).and(Reads::LINKS)
+    }
+
+    fn reads_role(&self, role: &RedisRole) -> bool {
+        !matches!(role, RedisRole::Client(_))
+    }
+
     fn reads_deliveries(&self) -> bool {
         true
+    }
+
+    fn deliveries(&self, _: &RedisConfig) -> Reads {
+        Reads::messages(PING_REPLIES.and(INFOS))
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {

@@ -12,7 +12,7 @@ use crate::redis::config::RedisConfig;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::{own_config, slot};
-use crate::redis::message::Message;
+use crate::redis::message::{ALL_REPLIES, Message};
 use crate::redis::process::ProcessFact;
 use crate::redis::roles::RedisRole;
 use crate::redis::sentinel::link::number;
@@ -122,6 +122,10 @@ impl Invariant<RedisNode> for SilenceIsNoticed {
 
     fn reads_deliveries(&self) -> bool {
         true
+    }
+
+    fn deliveries(&self, _: &RedisConfig) -> Reads {
+        Reads::messages(ALL_REPLIES)
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {

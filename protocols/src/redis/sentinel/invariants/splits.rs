@@ -1,11 +1,10 @@
 //! The elections whose votes have split because their requests were slow.
 
-use sim_engine::{Delivery, Duration, Instant, NodeId};
+use sim_engine::{Delivery, Duration, Instant, NodeId, VecMap};
 
 use crate::redis::RedisNode;
 use crate::redis::message::Message;
 use crate::redis::state::{Command, Query, Reply};
-use crate::vec_map::VecMap;
 
 pub(super) const SPLIT: &str = "slow requests for votes can split any number of elections in a row \
                                 (Redis, sentinel.c, sentinelStartFailover)";

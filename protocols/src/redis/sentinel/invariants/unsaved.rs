@@ -1,9 +1,9 @@
 //! The known ways to two leaders in one epoch: an old configuration after a restart, dropped peers,
 //! and votes of a later epoch.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use sim_engine::{Delivery, Effect, EventId, Instant, Look, NodeId};
+use sim_engine::{Delivery, Effect, EventId, Instant, Look, NodeId, VecMap};
 
 use super::replies::hello_in;
 use crate::kit::quorum::majority;
@@ -28,17 +28,17 @@ pub(super) struct Unsaved {
     /// Those that have started after their disk refused a write.
     restarted: BTreeSet<NodeId>,
     /// The peers that each Sentinel has not discovered since its last reset.
-    dropped: BTreeMap<NodeId, BTreeSet<NodeId>>,
+    dropped: VecMap<NodeId, BTreeSet<NodeId>>,
     /// For each Sentinel that has lost peers, the first hello message of each other one since then.
-    heard: BTreeMap<NodeId, BTreeMap<NodeId, EventId>>,
+    heard: VecMap<NodeId, VecMap<NodeId, EventId>>,
     /// The latest epoch in which another Sentinel has voted for each one.
-    supported: BTreeMap<NodeId, u64>,
+    supported: VecMap<NodeId, u64>,
     /// The last start of each Sentinel.
-    starts: BTreeMap<NodeId, Start>,
+    starts: VecMap<NodeId, Start>,
     /// The start after which each Sentinel has first voted in an epoch.
-    voted: BTreeMap<(NodeId, u64), Start>,
+    voted: VecMap<(NodeId, u64), Start>,
     /// The epochs whose election one of the limits has affected, and that limit.
-    votes: BTreeMap<u64, &'static str>,
+    votes: VecMap<u64, &'static str>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -68,7 +68,7 @@ impl Unsaved {
                     self.restarted.insert(look.node);
                 }
                 if wipes > 0 || self.has(look.node) || self.heard.contains_key(&look.node) {
-                    self.heard.insert(look.node, BTreeMap::new());
+                    self.heard.insert(look.node, VecMap::new());
                 }
                 // The file keeps the peers until the first change after the reset.
                 let saved = look.durable(look.node).monitor.as_ref();
@@ -79,7 +79,7 @@ impl Unsaved {
             Fact::Sentinel(SentinelEvent::About { name: "+reset-master", .. }) => {
                 let peers = sentinels(look.node_list()).filter(|peer| *peer != look.node);
                 self.dropped.insert(look.node, peers.collect());
-                self.heard.insert(look.node, BTreeMap::new());
+                self.heard.insert(look.node, VecMap::new());
             }
             Fact::Sentinel(SentinelEvent::About { name: "+sentinel", of }) => {
                 self.dropped.entry(look.node).or_default().remove(&of.node);

@@ -182,6 +182,14 @@ impl SlotMap {
         slots.ranges().flat_map(|range| self.parts(range)).map(|(_, owner)| owner)
     }
 
+    /// Returns `true` if all [`owners`](Self::owners) fit. Each packet needs this quicker way.
+    pub(crate) fn all_owners(&self, slots: &Slots, fits: impl Fn(Option<NodeId>) -> bool) -> bool {
+        slots.ranges().filter(|range| !range.is_empty()).all(|range| {
+            let rest = self.0[self.position(range.start)..].iter();
+            rest.take_while(|(first, _)| *first < range.end).all(|(_, owner)| fits(*owner))
+        })
+    }
+
     pub(crate) fn slots(&self, node: NodeId) -> Slots {
         self.parts(0..SLOTS).filter(|it| it.1 == Some(node)).map(|(part, _)| part).collect()
     }

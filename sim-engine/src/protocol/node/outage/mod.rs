@@ -56,9 +56,11 @@ impl History {
     }
 
     /// Returns the shards of the keys of all operations.
-    pub(crate) fn shards(&self, shard_of: impl Fn(Key) -> Option<usize>) -> Shards {
+    pub(crate) fn shards(&self, shard_of: &dyn Fn(Key) -> Option<usize>) -> Shards {
         let keys = self.operations.iter().flat_map(|record| attempt::keys(&record.operation));
-        keys.flatten().filter_map(|key| Some((key, shard_of(key)?))).collect()
+        let mut shards = Shards::new();
+        shards.extend(keys.flatten().filter_map(|key| Some((key, shard_of(key)?))));
+        shards
     }
 
     /// Like [`outages`](Self::outages), with the shards and the changes of the run.

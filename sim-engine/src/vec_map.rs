@@ -3,12 +3,14 @@
 //! It iterates, compares and hashes like a B-tree, and compiles to far less code. Insertion and
 //! removal are linear, so a map that grows with the keys or operations of a run stays a B-tree.
 
+use std::borrow::Borrow;
 use std::cmp::Ordering;
 use std::fmt;
+use std::ops::Index;
 
 /// A map that is sorted by key.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub(crate) struct VecMap<K, V>(Vec<(K, V)>);
+pub struct VecMap<K, V>(Vec<(K, V)>);
 
 impl<K, V> Default for VecMap<K, V> {
     fn default() -> Self {
@@ -17,70 +19,89 @@ impl<K, V> Default for VecMap<K, V> {
 }
 
 impl<K, V> VecMap<K, V> {
-    pub(crate) const fn new() -> Self {
+    pub const fn new() -> Self {
         Self(Vec::new())
     }
 
-    pub(crate) const fn len(&self) -> usize {
+    pub const fn len(&self) -> usize {
         self.0.len()
     }
 
-    pub(crate) const fn is_empty(&self) -> bool {
+    pub const fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    pub(crate) fn clear(&mut self) {
+    pub fn clear(&mut self) {
         self.0.clear();
     }
 
-    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = (&K, &V)> + Clone {
+    pub fn iter(&self) -> impl DoubleEndedIterator<Item = (&K, &V)> + Clone {
         self.0.iter().map(|(key, value)| (key, value))
     }
 
-    pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = (&K, &mut V)> {
+    pub fn iter_mut(&mut self) -> impl Iterator<Item = (&K, &mut V)> {
         self.0.iter_mut().map(|(key, value)| (&*key, value))
     }
 
-    pub(crate) fn keys(&self) -> impl DoubleEndedIterator<Item = &K> + Clone {
+    pub fn keys(&self) -> impl DoubleEndedIterator<Item = &K> + Clone {
         self.0.iter().map(|(key, _)| key)
     }
 
-    pub(crate) fn values(&self) -> impl DoubleEndedIterator<Item = &V> + Clone {
+    pub fn values(&self) -> impl DoubleEndedIterator<Item = &V> + Clone {
         self.0.iter().map(|(_, value)| value)
     }
 
-    pub(crate) fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
+    pub fn values_mut(&mut self) -> impl Iterator<Item = &mut V> {
+        self.0.iter_mut().map(|(_, value)| value)
+    }
+
+    pub fn into_values(self) -> impl DoubleEndedIterator<Item = V> {
+        self.0.into_iter().map(|(_, value)| value)
+    }
+
+    pub fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
         self.0.retain_mut(|(key, value)| keep(key, value));
     }
 }
 
 impl<K: Ord, V> VecMap<K, V> {
     /// The index of `key`, or the index at which to insert it.
-    fn index_of(&self, key: &K) -> Result<usize, usize> {
+    fn index_of<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
+    where
+        K: Borrow<Q>,
+    {
         // Keys that arrive in order are at the end.
-        match self.0.last().map(|(last, _)| last.cmp(key)) {
+        match self.0.last().map(|(last, _)| last.borrow().cmp(key)) {
             None | Some(Ordering::Less) => Err(self.0.len()),
             Some(Ordering::Equal) => Ok(self.0.len() - 1),
-            Some(Ordering::Greater) => self.0.binary_search_by(|(known, _)| known.cmp(key)),
+            Some(Ordering::Greater) => {
+                self.0.binary_search_by(|(known, _)| known.borrow().cmp(key))
+            }
         }
     }
 
-    pub(crate) fn contains_key(&self, key: &K) -> bool {
+    pub fn contains_key<Q: Ord + ?Sized>(&self, key: &Q) -> bool
+    where
+        K: Borrow<Q>,
+    {
         self.index_of(key).is_ok()
     }
 
-    pub(crate) fn get(&self, key: &K) -> Option<&V> {
+    pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
+    where
+        K: Borrow<Q>,
+    {
         let index = self.index_of(key).ok()?;
         Some(&self.0[index].1)
     }
 
-    pub(crate) fn get_mut(&mut self, key: &K) -> Option<&mut V> {
+    pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
         let index = self.index_of(key).ok()?;
         Some(&mut self.0[index].1)
     }
 
     /// Sets the value of `key`, and returns the previous one.
-    pub(crate) fn insert(&mut self, key: K, value: V) -> Option<V> {
+    pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         match self.index_of(&key) {
             Ok(index) => Some(std::mem::replace(&mut self.0[index].1, value)),
             Err(index) => {
@@ -90,24 +111,25 @@ impl<K: Ord, V> VecMap<K, V> {
         }
     }
 
-    pub(crate) fn remove(&mut self, key: &K) -> Option<V> {
+    pub fn remove(&mut self, key: &K) -> Option<V> {
         let index = self.index_of(key).ok()?;
         Some(self.0.remove(index).1)
     }
 
-    pub(crate) fn entry(&mut self, key: K) -> Entry<'_, K, V> {
+    pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
         Entry { map: self, key }
     }
 }
 
 /// A key of a map, with or without a value.
-pub(crate) struct Entry<'m, K, V> {
+#[derive(Debug)]
+pub struct Entry<'m, K, V> {
     map: &'m mut VecMap<K, V>,
     key: K,
 }
 
 impl<'m, K: Ord, V> Entry<'m, K, V> {
-    pub(crate) fn or_insert_with(self, value: impl FnOnce() -> V) -> &'m mut V {
+    pub fn or_insert_with(self, value: impl FnOnce() -> V) -> &'m mut V {
         let index = match self.map.index_of(&self.key) {
             Ok(index) => index,
             Err(index) => {
@@ -118,15 +140,23 @@ impl<'m, K: Ord, V> Entry<'m, K, V> {
         &mut self.map.0[index].1
     }
 
-    pub(crate) fn or_insert(self, value: V) -> &'m mut V {
+    pub fn or_insert(self, value: V) -> &'m mut V {
         self.or_insert_with(|| value)
     }
 
-    pub(crate) fn or_default(self) -> &'m mut V
+    pub fn or_default(self) -> &'m mut V
     where
         V: Default,
     {
         self.or_insert_with(V::default)
+    }
+}
+
+impl<K: Ord, V> Index<&K> for VecMap<K, V> {
+    type Output = V;
+
+    fn index(&self, key: &K) -> &V {
+        self.get(key).expect("the map has the key")
     }
 }
 
@@ -155,6 +185,15 @@ impl<K, V> IntoIterator for VecMap<K, V> {
     }
 }
 
+impl<'m, K, V> IntoIterator for &'m VecMap<K, V> {
+    type Item = (&'m K, &'m V);
+    type IntoIter = std::iter::Map<std::slice::Iter<'m, (K, V)>, fn(&'m (K, V)) -> Self::Item>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.0.iter().map(|(key, value)| (key, value))
+    }
+}
+
 impl<K: fmt::Debug, V: fmt::Debug> fmt::Debug for VecMap<K, V> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_map().entries(self.iter()).finish()
@@ -166,7 +205,8 @@ mod tests {
     use std::collections::BTreeMap;
     use std::hash::Hash;
 
-    use sim_engine::{DigestHasher, Rng, RngPurpose};
+    use crate::rng::{Rng, RngPurpose};
+    use crate::trace::DigestHasher;
 
     use super::*;
 
