@@ -21,7 +21,8 @@ mod report;
 #[cfg(test)]
 mod sample;
 mod script;
-mod sort;
+#[doc(hidden)]
+pub mod sort;
 mod story;
 mod svg;
 pub mod sweep;

@@ -7,7 +7,7 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
 /// Stable sorts that add little code for a type.
-pub(crate) trait Sort<T> {
+pub trait Sort<T> {
     /// Like `sort`.
     fn order(&mut self)
     where

@@ -7,6 +7,7 @@ use partitura::check::read;
 use partitura::document::{Document, Path, Problem};
 use partitura::file::{Lang, table};
 use reports::lang::{self, Language, Scope, Table, Translator};
+use reports::sort::Sort;
 use serde_json::Value;
 
 use crate::family::FAMILIES;
@@ -91,7 +92,7 @@ impl Translations {
         let own = own.and_then(|entries| table(entries, &Path::root()).ok()).map(Arc::new);
         let mut files = self.files.clone();
         files.retain(|(name, _)| name == command || OF_COMMANDS.iter().all(|(own, _)| name != own));
-        files.sort_by_key(|(name, _)| scenario.map(|scenario| Relevance::of(name, scenario)));
+        files.order_by(|(name, _)| scenario.map(|scenario| Relevance::of(name, scenario)));
         let files = files.into_iter().map(|(_, table)| table);
         let tables = own.into_iter().chain(self.added.clone()).chain(files).collect();
         let names = scenario.map(|scenario| names(scenario.value())).unwrap_or_default();

@@ -1,8 +1,6 @@
 //! How long elections take, and how many of them are unnecessary.
 
-use std::collections::BTreeMap;
-
-use sim_engine::Duration;
+use sim_engine::{Duration, VecMap};
 
 use super::plot::{Chart, HUES, Mark, Row};
 use super::scale::{FULL, Log, percentile, share, sorted, time};
@@ -130,7 +128,7 @@ pub(super) fn tradeoff(all: &[Series]) -> Chart {
         columns: "runs,median_failover_ms,false_failovers",
         ..Chart::default()
     };
-    let mut curves: BTreeMap<_, Vec<&Series>> = BTreeMap::new();
+    let mut curves: VecMap<_, Vec<&Series>> = VecMap::new();
     for series in all {
         let Some((_, others)) = series.varied.split_first() else { return chart };
         curves.entry((&series.system, others)).or_default().push(series);

@@ -1,8 +1,6 @@
 //! When clients could write, and how long they could not.
 
-use std::collections::BTreeMap;
-
-use sim_engine::{Duration, Instant};
+use sim_engine::{Duration, Instant, VecMap};
 
 use super::plot::{Chart, HUES, Mark, Row};
 use super::scale::{FULL, Log, linear_ticks, percentile, share, sorted, time};
@@ -20,7 +18,7 @@ struct Client<'s> {
 }
 
 fn clients(series: &Series) -> impl Iterator<Item = Client<'_>> {
-    let mut clients: BTreeMap<&str, Vec<_>> = BTreeMap::new();
+    let mut clients: VecMap<&str, Vec<_>> = VecMap::new();
     for run in &series.runs {
         for client in &run.clients {
             clients.entry(&client.name).or_default().push((run.seed, client));

@@ -1,8 +1,6 @@
 //! What each value of `--vary` costs, as a table and as a chart.
 
-use std::collections::BTreeMap;
-
-use sim_engine::{Duration, Outcome};
+use sim_engine::{Duration, Outcome, VecMap};
 
 use super::failovers::{failovers, false_ones, is_labeled, row, x};
 use super::plot::{Chart, Row};
@@ -10,6 +8,7 @@ use super::scale::percentile;
 use super::{Series, finding, shortened};
 use crate::lang::{columns, pad, translate};
 use crate::measure::{Amount, Failover, Measured};
+use crate::sort::Sort;
 
 /// What the numbers mean.
 pub const KEY: &str = "An outage is the longest of its seed; counts are sums over the seeds";
@@ -118,14 +117,14 @@ pub fn chart(all: &[Series], subtitle: &str) -> Option<String> {
     let medians: Vec<u64> = all.iter().filter_map(|it| Some(outage(it, 50)?.value)).collect();
     let title = finding("The median outage", &medians, spoken);
     let mut chart = Chart { title, key: KEY, row_height: 70, ..Chart::default() };
-    let mut curves: BTreeMap<_, Vec<&Series>> = BTreeMap::new();
+    let mut curves: VecMap<_, Vec<&Series>> = VecMap::new();
     for series in all {
         let (change, others) = series.varied.split_first()?;
         sides(change).0.clone_into(&mut chart.axis);
         curves.entry((&series.system, others)).or_default().push(series);
     }
     for ((system, others), mut curve) in curves {
-        curve.sort_by_key(|series| magnitude(series));
+        curve.order_by(|series| magnitude(series));
         let labeled = (0..curve.len()).filter(|index| is_labeled(*index, &curve));
         let tick = |index: usize| (x(index, &curve), sides(&curve[index].varied[0]).1.to_owned());
         chart.ticks = labeled.map(tick).collect();

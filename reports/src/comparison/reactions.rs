@@ -1,8 +1,6 @@
 //! The table for systems without a workload: how fast the news of a fault spreads.
 
-use std::collections::BTreeMap;
-
-use sim_engine::{Duration, EventKind};
+use sim_engine::{Duration, EventKind, VecMap};
 
 use super::table::Column;
 use super::{Compared, grouped, or_dash};
@@ -22,7 +20,7 @@ fn millis(time: Duration) -> String {
 /// For each node that reacts, the time since the first fault.
 pub(super) fn delays(system: &Compared<'_>) -> Vec<Duration> {
     let origin = system.measured.origin();
-    let mut delays = BTreeMap::new();
+    let mut delays = VecMap::new();
     for event in system.report.trace.events.iter().filter(|event| event.at >= origin) {
         if let EventKind::Fact(fact) = &event.what
             && system.reaction.as_deref() == Some(fact.name)

@@ -1,8 +1,8 @@
 //! The story in the terminal: the captions of a figure, all faults, and what else decides.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, Trace, TraceEvent};
+use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, Trace, TraceEvent, VecMap};
 
 use super::remarks::Settings;
 use crate::lang::translate;
@@ -284,7 +284,7 @@ fn with_their_ends(trace: &Trace, events: &[&TraceEvent]) -> Vec<faults::Told> {
         }
         _ => None,
     };
-    let ends: BTreeMap<_, _> =
+    let ends: VecMap<_, _> =
         events.iter().filter_map(|end| Some((begin_of(end)?, end.at))).collect();
     let others: Vec<&TraceEvent> =
         events.iter().copied().filter(|event| begin_of(event).is_none()).collect();
@@ -302,7 +302,7 @@ fn new_leaders(report: &Report) -> impl Iterator<Item = (&TraceEvent, String)> {
     let trace = &report.trace;
     let first_fault = faults::all(trace).first().map(|fault| fault.id);
     let mut leaders = BTreeSet::new();
-    let mut starts = BTreeMap::new();
+    let mut starts = VecMap::new();
     trace.events.iter().filter_map(move |event| {
         let node = event.node.filter(|node| !trace.node_list.node_spec(*node).is_client)?;
         let role = match &event.what {

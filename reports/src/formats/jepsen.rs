@@ -7,7 +7,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
-use sim_engine::{Ending, EventId, EventKind, Instant, NodeId, Operation, Reply, TraceEvent};
+use sim_engine::{
+    Ending, EventId, EventKind, Instant, NodeId, Operation, Reply, TraceEvent, VecMap,
+};
 
 use crate::report::Report;
 use crate::sort::{IntoSet, Sort};
@@ -53,7 +55,7 @@ pub fn jepsen(report: &Report) -> String {
 /// The process of each operation. In Jepsen, a process invokes nothing after an unknown outcome, so
 /// its client continues as a new one.
 fn processes(report: &Report) -> impl Iterator<Item = usize> {
-    let mut current = BTreeMap::new();
+    let mut current = VecMap::new();
     report.outcome.history.operations.iter().map(move |record| {
         let next = current.entry(record.client).or_insert(record.client.index());
         let process = *next;

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Number, Value, json};
-use sim_engine::{EventKind, NodeId, Trace};
+use sim_engine::{EventKind, NodeId, Trace, VecMap};
 
 use crate::report::Report;
 use crate::timeline::{Item, Kind, items};
@@ -62,7 +62,7 @@ impl Writer {
 
     /// Adds states, operations and faults, each until the event that ends it.
     fn add_periods(&mut self, items: &[Item<'_>], run: &Trace) {
-        let mut open = BTreeMap::<Track, &Item<'_>>::new();
+        let mut open = VecMap::<Track, &Item<'_>>::new();
         let mut periods = Vec::new();
         for item in items {
             let own = |name: &str| Some((process(item.event.node), name.to_owned()));
@@ -81,7 +81,9 @@ impl Writer {
                 _ => continue,
             };
             let Some(track) = track else { continue };
-            periods.extend(open.remove_entry(&track).map(|first| (first, item.event.at)));
+            if let Some(first) = open.remove(&track) {
+                periods.push(((track.clone(), first), item.event.at));
+            }
             open.extend(begins.then_some((track, item)));
         }
         periods.extend(open.into_iter().map(|first| (first, run.end)));
@@ -96,7 +98,7 @@ impl Writer {
     /// of a node follow each other.
     fn add_events(&mut self, items: &[Item<'_>], run: &Trace) {
         let track = |node| (process(node), "events".to_owned());
-        let mut free = BTreeMap::<Option<NodeId>, u64>::new();
+        let mut free = VecMap::<Option<NodeId>, u64>::new();
         let mut starts: Vec<u64> = Vec::new();
         for item in items {
             let node = item.event.node;

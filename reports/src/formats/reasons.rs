@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use sim_engine::{
-    Caption, Duration, FaultView, Instant, Meaning, NodeId, NodeList, Outage, Trace, WaitKind,
+    Caption, Duration, FaultView, Instant, Meaning, NodeId, NodeList, Outage, Trace, VecMap,
+    WaitKind,
 };
 
 use super::clients::PROMPT;
@@ -95,7 +96,7 @@ pub struct NamedWait {
 pub fn named_waits(report: &Report) -> Vec<NamedWait> {
     let mut waits = Vec::new();
     for Explained { outage, parts } in outages::of(report) {
-        let mut lengths: BTreeMap<String, u64> = BTreeMap::new();
+        let mut lengths: VecMap<String, u64> = VecMap::new();
         for part in parts.into_iter().filter(|part| part.reason.kind == Kind::Wait) {
             if let Some(setting) = part.reason.setting_text()
                 && outage.length() >= PROMPT

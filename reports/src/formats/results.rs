@@ -7,6 +7,7 @@ use crate::lang::lists::{names_or_number, unchecked};
 use crate::lang::{columns, fragment, invariant_title, invariant_titles, pad, padded};
 use crate::preset::Detail;
 use crate::report::{Report, violation_sentence};
+use crate::sort::Sort;
 use crate::story::words;
 
 /// A longer message of a violation is complete only with `--detail full`.
@@ -114,7 +115,7 @@ impl Writer {
         let all = results.filter_map(|it| Some((it.name, it.violation.as_ref()?)));
         let mut all: Vec<_> =
             all.map(|(name, it)| (name, it, mark_of_violation(report, name, it))).collect();
-        all.sort_by_key(|(_, violation, mark)| (*mark != FAILING, violation.event));
+        all.order_by(|(_, violation, mark)| (*mark != FAILING, violation.event));
         // A single one takes no more room with its message.
         let explained = if all.len() > EXPLAINED_MAX + 1 { EXPLAINED_MAX } else { all.len() };
         let (first, others) = all.split_at(explained);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use serde_json::json;
+use sim_engine::VecMap;
 
 use crate::report::Report;
 use crate::story::Millis;
@@ -19,7 +20,7 @@ type Clock<'t> = BTreeMap<&'t str, u64>;
 /// The log, in the form that ShiViz accepts as an uploaded file.
 pub(super) fn shiviz(report: &Report) -> String {
     let nodes = &report.trace.node_list;
-    let mut clocks = BTreeMap::<&str, Clock<'_>>::new();
+    let mut clocks = VecMap::<&str, Clock<'_>>::new();
     let mut sent = BTreeMap::<usize, Clock<'_>>::new();
     let mut out = HEAD.to_owned();
     for item in items(&report.trace) {

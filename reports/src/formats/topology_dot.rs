@@ -1,9 +1,8 @@
 //! The topology for Graphviz: rooms, their nodes, and the links between them.
 
-use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use sim_engine::{Room, Topology};
+use sim_engine::{Room, Topology, VecMap};
 
 use super::causes_dot::escaped;
 use crate::report::Report;
@@ -36,8 +35,8 @@ pub fn topology_dot(report: &Report) -> String {
 }
 
 /// Node names by location; the empty name stands for nodes without one.
-fn names_by_location(report: &Report) -> BTreeMap<&str, Vec<&str>> {
-    let mut names: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+fn names_by_location(report: &Report) -> VecMap<&str, Vec<&str>> {
+    let mut names: VecMap<&str, Vec<&str>> = VecMap::new();
     for (_, node_spec) in report.trace.node_list.iter() {
         names
             .entry(node_spec.place.as_deref().unwrap_or_default())
@@ -47,7 +46,7 @@ fn names_by_location(report: &Report) -> BTreeMap<&str, Vec<&str>> {
     names
 }
 
-fn draw(out: &mut String, topology: &Topology, nodes: &BTreeMap<&str, Vec<&str>>) {
+fn draw(out: &mut String, topology: &Topology, nodes: &VecMap<&str, Vec<&str>>) {
     let mut centers: Vec<Option<&str>> = Vec::new();
     for room in topology.rooms() {
         if !centers.contains(&room.data_center.as_deref()) {

@@ -1,9 +1,10 @@
 //! The layout of the figure of a client history: one lane per process. The axis counts begins and
 //! ends instead of time, so that every box is wide enough for its text.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use history_checkers::{Answer, ClientOperation, Verdict};
+use sim_engine::VecMap;
 
 use super::{HistoryReport, end_of, outcome};
 use crate::sort::{IntoSet, Sort};
@@ -129,8 +130,8 @@ enum Moment {
 
 /// Positions on the axis.
 struct Axis {
-    from: BTreeMap<usize, Px>,
-    to: BTreeMap<usize, Px>,
+    from: VecMap<usize, Px>,
+    to: VecMap<usize, Px>,
     notes: Vec<(Px, usize)>,
     width: Px,
 }
@@ -139,8 +140,7 @@ impl Axis {
     fn new(report: &HistoryReport, shown: &[usize]) -> Self {
         let mut moments = moments(report, shown);
         moments.order();
-        let mut axis =
-            Self { from: BTreeMap::new(), to: BTreeMap::new(), notes: Vec::new(), width: 0 };
+        let mut axis = Self { from: VecMap::new(), to: VecMap::new(), notes: Vec::new(), width: 0 };
         let mut x = 0;
         let mut note_ends = 0;
         for (_, moment) in moments {
@@ -261,7 +261,7 @@ fn arrange(report: &HistoryReport, shown: &[usize], axis: &Axis) -> Picture {
 /// The processes with a lane, in order.
 fn lane_names(report: &HistoryReport, shown: &[usize]) -> Vec<(u64, String)> {
     let named = |at: &usize| (report.history.operations[*at].process, report.process_name(*at));
-    let all: BTreeMap<u64, String> = shown.iter().map(named).collect();
+    let all: VecMap<u64, String> = shown.iter().map(named).collect();
     all.into_iter().collect()
 }
 

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
+use sim_engine::VecMap;
+
 use super::is_wide;
 
 /// The wordings of earlier releases with the current ones, without full stops. They keep old
@@ -128,8 +130,8 @@ impl Pattern {
 
     /// The translation with these values.
     pub(super) fn fill(&self, values: &[String]) -> String {
-        let values: BTreeMap<&str, &String> = self.from.names().zip(values).collect();
-        let rest = self.to.rest.iter().flat_map(|(name, after)| [values[name.as_str()], after]);
+        let values: VecMap<&str, &String> = self.from.names().zip(values).collect();
+        let rest = self.to.rest.iter().flat_map(|(name, after)| [values[&name.as_str()], after]);
         rest.fold(self.to.head.clone(), |text, next| join(&text, next))
     }
 }

@@ -1,9 +1,10 @@
 //! The holders of a lock, from the facts of its clients and of the store that it guards.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 
-use sim_engine::{Duration, EventKind, FaultView, Instant, Meaning, NodeId, Trace, TraceEvent};
+use sim_engine::{
+    Duration, EventKind, FaultView, Instant, Meaning, NodeId, Trace, TraceEvent, VecMap,
+};
 
 use super::{Cost, cost, count, total};
 use crate::sort::{IntoSet, Sort};
@@ -53,8 +54,8 @@ impl Holders {
     }
 
     fn add_periods(&mut self, trace: &Trace) {
-        let mut waiting = BTreeMap::new();
-        let mut holding = BTreeMap::new();
+        let mut waiting = VecMap::new();
+        let mut holding = VecMap::new();
         let mut stalled = None;
         for event in &trace.events {
             let is_change =
@@ -119,5 +120,5 @@ fn stale_writes(trace: &Trace) -> u64 {
     };
     let mut jobs: Vec<u64> = meanings.filter_map(job).collect();
     jobs.dedup();
-    count(jobs.iter()) - count(jobs.iter().into_set().into_iter())
+    count(jobs.iter()) - count(jobs.iter().copied().into_set().into_iter())
 }

@@ -1,11 +1,11 @@
 //! Failovers, and times with two leaders.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use sim_engine::{
     Duration, EventId, EventKind, FaultView, Instant, Meaning, NodeId, NodePart, RoleClass,
-    Standing, Trace, TraceEvent,
+    Standing, Trace, TraceEvent, VecMap,
 };
 
 use super::total;
@@ -40,7 +40,7 @@ pub enum Failover {
 struct Scan {
     found: Leadership,
     /// Whether each running node leads.
-    leads: BTreeMap<NodeId, bool>,
+    leads: VecMap<NodeId, bool>,
     /// The nodes that start as leaders: one for each shard.
     shards: usize,
     /// The leaders that have no successor.

@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use sim_engine::{
     Duration, Ending, EventKind, Instant, Meaning, NodeId, OperationRecord, Outage, Reply, Trace,
+    VecMap,
 };
 
 use super::total;
@@ -71,7 +72,7 @@ impl Listings {
 
 fn incarnations(trace: &Trace) -> Vec<Incarnation> {
     let mut incarnations: Vec<Incarnation> = Vec::new();
-    let mut running: BTreeMap<NodeId, usize> = BTreeMap::new();
+    let mut running: VecMap<NodeId, usize> = VecMap::new();
     for event in &trace.events {
         let Some(instance) = event.node else { continue };
         if matches!(event.what, EventKind::Crashed { .. })

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 use sim_engine::{
     CauseEdge, CauseGraph, EventId, EventKind, Instant, NodeId, NodeList, NodeView, Trace,
-    TraceEvent,
+    TraceEvent, VecMap,
 };
 
 use super::parts::{self, Part};
@@ -180,8 +180,8 @@ struct Builder<'t> {
     events: Events,
     now: Instant,
     /// The latest event of each node at this time.
-    open: BTreeMap<Option<NodeId>, usize>,
-    views: BTreeMap<Option<NodeId>, &'t NodeView>,
+    open: VecMap<Option<NodeId>, usize>,
+    views: VecMap<Option<NodeId>, &'t NodeView>,
     /// The labels of messages.
     labels: EventMap<&'t str>,
 }
@@ -310,7 +310,7 @@ impl<'t> Builder<'t> {
             let event = self.events.at_or_before(variables.step);
             last_in_event.insert((variables.node, event), &variables.rows);
         }
-        let mut shown: BTreeMap<NodeId, NodeView> = BTreeMap::new();
+        let mut shown: VecMap<NodeId, NodeView> = VecMap::new();
         for ((node, event), rows) in last_in_event {
             let new = NodeView { rows: rows.clone(), cells: Vec::new() };
             let old = shown.entry(node).or_default();
@@ -326,7 +326,7 @@ impl<'t> Builder<'t> {
         let event = self.begin(records.last().map_or(self.now, |record| record.at));
         self.put(event, None, ("omitted", vec![count.to_string()]));
         self.events.of_record.extend(records.first().map(|record| (record.id, event)));
-        let mut latest = BTreeMap::new();
+        let mut latest = VecMap::new();
         for (index, record) in records.iter().enumerate() {
             self.label(record);
             self.track_message(event, record, None);

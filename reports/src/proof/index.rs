@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_engine::{
     EventId, EventKind, Instant, Key, Meaning, NodeId, NodeView, OpId, Operation, Standing, Trace,
-    TraceEvent,
+    TraceEvent, VecMap,
 };
 
 use crate::sort::Sort;
@@ -29,7 +29,7 @@ pub(super) struct Index<'t> {
     /// The effects of each input, and the arrivals, losses and copies of each message.
     consequences: BTreeMap<EventId, Vec<&'t TraceEvent>>,
     /// The snapshots of the memory of each node, with the events whose results they show.
-    views: BTreeMap<NodeId, Vec<(EventId, &'t NodeView)>>,
+    views: VecMap<NodeId, Vec<(EventId, &'t NodeView)>>,
 }
 
 pub(super) const fn is_input(event: &TraceEvent) -> bool {
@@ -117,7 +117,7 @@ impl<'t> Index<'t> {
             }
         }
         let mut index =
-            Self { trace, end, is_own_code: false, events, consequences, views: BTreeMap::new() };
+            Self { trace, end, is_own_code: false, events, consequences, views: VecMap::new() };
         for event in trace.events.iter().take_while(|event| event.at <= end) {
             let (EventKind::Viewed(view), Some(node)) = (&event.what, event.node) else { continue };
             // The snapshot at a crash shows the disk.

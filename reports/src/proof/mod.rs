@@ -37,6 +37,7 @@ use sim_engine::{EventId, EventKind, Instant, InvariantKind, Meaning, NodeId, Tr
 use crate::lang::fragment;
 use crate::preset::{Detail, Preset};
 use crate::report::{Report, shows_at, violations};
+use crate::sort::IntoSet;
 use crate::story::words;
 use claim::{Claim, Form};
 use experiments::Twin;
@@ -201,7 +202,7 @@ fn has_lesson(report: &Report) -> bool {
 
 fn has_many_faults(trace: &Trace) -> bool {
     let begins = trace.events.iter().filter(|event| faults::is_begin(event));
-    let times: BTreeSet<Instant> = begins.map(|event| event.at).collect();
+    let times: BTreeSet<Instant> = begins.map(|event| event.at).into_set();
     times.len() > FAULTS_MAX
 }
 

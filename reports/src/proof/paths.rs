@@ -6,6 +6,7 @@ use sim_engine::{EventId, EventKind, NodeId, TraceEvent};
 
 use super::claim::{Claim, Side};
 use super::index::{Index, Write, is_loss, is_routine, kind, receiver};
+use crate::sort::IntoSet;
 
 /// The values of one step that get a path of their own.
 const WRITES_MAX: usize = 2;
@@ -40,7 +41,7 @@ impl<'t> Paths<'t> {
         let others = claim.others.iter().filter(|event| first.is_none_or(|first| event.id > first));
         // Of many lost writes, one tells enough.
         let mut shapes: BTreeSet<_> =
-            claim.sides.iter().map(|side| index.shape(index.step_of(side.event))).collect();
+            claim.sides.iter().map(|side| index.shape(index.step_of(side.event))).into_set();
         let is_news = |event: &&&'t TraceEvent| {
             index.operation(event).is_some() || shapes.insert(index.shape(index.step_of(event)))
         };

@@ -1,10 +1,9 @@
 //! The rows as a figure: time runs down, with a lane for each node at the left.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use std::ops::Range;
 
-use sim_engine::{EventId, NodeId};
+use sim_engine::{EventId, NodeId, VecMap};
 
 use super::outage::page_size;
 use super::{Account, Row, Tone};
@@ -55,7 +54,7 @@ struct Page<'p> {
     report: &'p Report,
     account: &'p Account,
     preset: Preset,
-    lanes: BTreeMap<NodeId, Px>,
+    lanes: VecMap<NodeId, Px>,
     pitch: Px,
     /// The left edge of the words.
     left: Px,
@@ -153,7 +152,7 @@ impl<'p> Page<'p> {
         }
         let mut y = top + 170;
         let mut marks = Sketch::default();
-        let mut dots: BTreeMap<EventId, Point> = BTreeMap::new();
+        let mut dots: VecMap<EventId, Point> = VecMap::new();
         for &position in positions {
             let row = &self.account.rows[position];
             let mut words = Sketch::default();
@@ -226,13 +225,7 @@ impl<'p> Page<'p> {
     }
 
     /// Draws the message that a row receives, and those of its messages that are lost.
-    fn messages(
-        &self,
-        sketch: &mut Sketch,
-        row: &Row,
-        dot: Point,
-        dots: &BTreeMap<EventId, Point>,
-    ) {
+    fn messages(&self, sketch: &mut Sketch, row: &Row, dot: Point, dots: &VecMap<EventId, Point>) {
         if let Some(from) = row.source.and_then(|source| dots.get(&source)) {
             let tip = Segment::new(*from, dot).near_end(45, 0);
             sketch.line(*from, tip, Token::Ink, 11);

@@ -1,10 +1,8 @@
 //! The words of a row: what a node has received, decided, changed and sent in one step.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{
     CrashCause, EventId, EventKind, Instant, Meaning, NodeId, NodeView, Standing, TraceEvent,
-    WaitKind,
+    VecMap, WaitKind,
 };
 
 use super::index::{Index, is_input, is_loss, receiver};
@@ -131,7 +129,7 @@ pub(super) fn all<'t>(index: &Index<'t>, selection: &Selection<'t>, is_liveness:
     events.extend(selection.faults.iter().map(|fault| (fault.id, *fault)));
     // A fault of the whole network, or far from the steps, has its end in the row of its begin.
     let nodes = selection.paths.nodes();
-    let mut ends = BTreeMap::new();
+    let mut ends = VecMap::new();
     for began in selection.faults.iter().filter(|it| matches!(it.what, EventKind::FaultBegan(_))) {
         let is_brief = faults::is_of_network(began) || !faults::meets(index, began, &nodes);
         if is_brief && let Some(end) = faults::end_of(index, began) {

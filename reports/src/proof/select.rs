@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, TraceEvent};
+use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, TraceEvent, VecMap};
 
 use super::claim::Claim;
 use super::index::{Index, Shape, is_decision, is_input, is_routine};
@@ -33,7 +33,7 @@ pub(super) struct Selection<'t> {
     pub(super) paths: Paths<'t>,
     pub(super) faults: Vec<&'t TraceEvent>,
     /// How often the like of a step has occurred, if more than once, and since when.
-    pub(super) repeats: BTreeMap<EventId, (usize, Instant)>,
+    pub(super) repeats: VecMap<EventId, (usize, Instant)>,
     /// The nodes that wait in vain.
     pub(super) stuck: Vec<NodeId>,
     /// No later event can be a cause.
@@ -43,7 +43,7 @@ pub(super) struct Selection<'t> {
 impl<'t> Selection<'t> {
     fn new(index: &Index<'t>, paths: Paths<'t>, violated: &TraceEvent) -> Self {
         let last = shows_at(index.trace, violated).unwrap_or(violated).id;
-        Self { paths, faults: Vec::new(), repeats: BTreeMap::new(), stuck: Vec::new(), last }
+        Self { paths, faults: Vec::new(), repeats: VecMap::new(), stuck: Vec::new(), last }
     }
 
     /// The rows that lead to two things that cannot both be right, or to one that is wrong.

@@ -6,6 +6,7 @@ use super::claim::{Claim, Side, declared, witnesses};
 use super::index::{Index, is_decision, is_loss, is_routine, receiver};
 use super::paths::Paths;
 use crate::lang::timer_title;
+use crate::sort::Sort;
 use crate::story::words;
 
 /// The messages of an exchange that are followed.
@@ -140,7 +141,7 @@ pub(super) fn timers(index: &Index<'_>, node: NodeId) -> Option<String> {
             running.push((setting.due, setting.timer));
         }
     }
-    running.sort_unstable();
+    running.order();
     let name = index.name(node);
     if running.is_empty() {
         return Some(format!("{name} has no timer"));

@@ -1,8 +1,10 @@
 //! What happens again and again, which a story tells once, with its count.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use sim_engine::{Caption, Detail, Ending, EventId, EventKind, Instant, NodeId, Trace, TraceEvent};
+use sim_engine::{
+    Caption, Detail, Ending, EventId, EventKind, Instant, NodeId, Trace, TraceEvent, VecMap,
+};
 
 use super::draft::{Draft, Kind};
 use super::{Scene, StoryStep, script, words};
@@ -33,7 +35,7 @@ fn equal_failures(scene: &Scene<'_>) -> Vec<Vec<(Instant, EventId)>> {
         return Vec::new();
     }
     let scripted = script::ops(scene);
-    let mut series: BTreeMap<_, Vec<(Instant, EventId)>> = BTreeMap::new();
+    let mut series: VecMap<_, Vec<(Instant, EventId)>> = VecMap::new();
     for (_, op) in scene.ops.iter().enumerate().filter(|(index, _)| !scripted.contains(index)) {
         if let Some((at, event, Ending::Failed(why) | Ending::Unknown(why))) = op.end {
             series.entry((op.client, *why)).or_default().push((at, event));
@@ -45,8 +47,8 @@ fn equal_failures(scene: &Scene<'_>) -> Vec<Vec<(Instant, EventId)>> {
 /// Removes the captions of routine, and the later rounds of each cycle.
 pub(super) fn thin_out(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
     let Some(first_fault) = scene.first_fault() else { return };
-    let mut usual: BTreeMap<Kind, usize> = BTreeMap::new();
-    let mut all: BTreeMap<Kind, usize> = BTreeMap::new();
+    let mut usual: VecMap<Kind, usize> = VecMap::new();
+    let mut all: VecMap<Kind, usize> = VecMap::new();
     for draft in drafts.iter() {
         *usual.entry(draft.kind).or_default() += usize::from(draft.at < first_fault);
         *all.entry(draft.kind).or_default() += 1;
@@ -61,7 +63,7 @@ pub(super) fn thin_out(scene: &Scene<'_>, drafts: &mut Vec<Draft>) {
     };
     let is_fact = |draft: &Draft| matches!(draft.kind, Kind::Fact(_)) && draft.at >= first_fault;
     drafts.retain(|draft| !matches!(draft.kind, Kind::Fact(_)) || !is_routine(draft));
-    let mut cycles: BTreeMap<_, Vec<Vec<&TraceEvent>>> = BTreeMap::new();
+    let mut cycles: VecMap<_, Vec<Vec<&TraceEvent>>> = VecMap::new();
     for draft in drafts.iter().filter(|draft| is_fact(draft)) {
         let Some(fact) = scene.causes.get(&draft.event).copied() else { continue };
         let of_kind = cycles.entry((draft.kind, draft.node)).or_default();

@@ -1,9 +1,9 @@
 //! How things stand at the end of a run.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use sim_engine::{
-    Duration, EventKind, FaultView, Instant, Meaning, NodeId, NodePart, Outage, TraceEvent,
+    Duration, EventKind, FaultView, Instant, Meaning, NodeId, NodePart, Outage, TraceEvent, VecMap,
 };
 
 use super::{Scene, words};
@@ -134,7 +134,7 @@ fn two_leaders(scene: &Scene<'_>) -> Option<String> {
 /// The clients whose last list has instances that are down.
 fn stale_lists(scene: &Scene<'_>) -> Vec<String> {
     let trace = scene.trace;
-    let mut lists: BTreeMap<NodeId, &[NodeId]> = BTreeMap::new();
+    let mut lists: VecMap<NodeId, &[NodeId]> = VecMap::new();
     for event in scene.events() {
         let Some(client) = event.node.filter(|node| scene.is_client(*node)) else { continue };
         if matches!(event.what, EventKind::Crashed { .. }) {

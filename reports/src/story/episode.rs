@@ -1,9 +1,8 @@
 //! The one episode that the figure of a run with random faults shows.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
-use sim_engine::{Duration, EventKind, Instant};
+use sim_engine::{Duration, EventKind, Instant, VecMap};
 
 use super::scene::Scene;
 use super::window::{Window, before};
@@ -59,7 +58,7 @@ pub(super) fn best(scene: &Scene<'_>) -> Option<Window> {
 fn score(scene: &Scene<'_>, episode: Window) -> usize {
     let events = &scene.trace.events;
     let first = events.partition_point(|event| event.at < episode.from);
-    let mut kinds = BTreeMap::new();
+    let mut kinds = VecMap::new();
     for event in events[first..].iter().take_while(|event| event.at <= episode.to) {
         if let EventKind::Fact(fact) = &event.what
             && fact.weight >= WEIGHT_MIN

@@ -47,9 +47,9 @@ pub(crate) use sign::Sign;
 pub(crate) use window::{Window, before};
 pub(crate) use words::{Millis, and_list};
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use sim_engine::{EventId, EventKind, Instant, NodeId};
+use sim_engine::{EventId, EventKind, Instant, NodeId, VecMap};
 
 use crate::report::Report;
 use crate::sort::Sort;
@@ -343,10 +343,10 @@ fn join_captions(first: &mut Draft, second: &Draft, are_facts: bool) {
 fn devalue_repeats(scene: &Scene<'_>, drafts: &mut Vec<Draft>, has_room: bool) {
     const KEY_MIN: i32 = 88;
     const SAME_ON_OTHER_NODE: i32 = 25;
-    let mut kinds: BTreeMap<Kind, i32> = BTreeMap::new();
+    let mut kinds: VecMap<Kind, i32> = VecMap::new();
     let mut sentences: BTreeSet<String> = BTreeSet::new();
     let mut predicates: BTreeSet<String> = BTreeSet::new();
-    let mut last_rounds: BTreeMap<Kind, Option<String>> = BTreeMap::new();
+    let mut last_rounds: VecMap<Kind, Option<String>> = VecMap::new();
     for draft in drafts.iter().filter(|draft| matches!(draft.kind, Kind::Fact(_))) {
         last_rounds.insert(draft.kind, draft.without_node());
     }

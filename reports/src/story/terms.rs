@@ -1,8 +1,6 @@
 //! Leases, times to live and waits in true time.
 
-use std::collections::BTreeMap;
-
-use sim_engine::{Duration, Instant, Meaning, NodeId};
+use sim_engine::{Duration, Instant, Meaning, NodeId, VecMap};
 
 use super::clocks::Clocks;
 use super::holdings::Holding;
@@ -71,8 +69,8 @@ struct Declared {
 }
 
 /// The latest term of each holder in a view.
-fn declared(holding: &Holding<'_>) -> BTreeMap<Option<NodeId>, Declared> {
-    let mut terms = BTreeMap::new();
+fn declared(holding: &Holding<'_>) -> VecMap<Option<NodeId>, Declared> {
+    let mut terms = VecMap::new();
     for meaning in holding.meanings {
         if let Meaning::Term { name, holder, since, length, is_by_time_of_day } = *meaning
             && terms.get(&holder).is_none_or(|other: &Declared| other.since < since)
@@ -99,7 +97,7 @@ fn of_node(scene: &Scene<'_>, node: NodeId) -> Vec<Term> {
     let clocks = Clocks::of(scene, node);
     let mut terms: Vec<Term> = Vec::new();
     // The terms of the previous view, with their positions in `terms`.
-    let mut open: BTreeMap<Option<NodeId>, (Declared, usize)> = BTreeMap::new();
+    let mut open: VecMap<Option<NodeId>, (Declared, usize)> = VecMap::new();
     for (holding, until) in scene.holdings_of(node) {
         let earlier = std::mem::take(&mut open);
         for (holder, now) in declared(&holding) {

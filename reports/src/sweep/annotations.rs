@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use super::summary::{Judgment, SweepSummary, replayed};
 use crate::program::as_called;
+use crate::sort::Sort;
 
 /// The maximum number of annotations.
 const SHOWN_MAX: usize = 10;
@@ -39,7 +40,7 @@ pub fn annotations(sweeps: &[SweepSummary]) -> String {
             text: text(sweep, why),
         }));
     }
-    all.sort_by_key(|annotation| (annotation.is_warning, annotation.judgment));
+    all.order_by(|annotation| (annotation.is_warning, annotation.judgment));
     let mut out = String::new();
     for Annotation { is_warning, title, text, .. } in all.iter().take(SHOWN_MAX) {
         let level = if *is_warning { "warning" } else { "error" };
@@ -96,7 +97,7 @@ pub fn markdown(sweeps: &[SweepSummary]) -> String {
         judged: shares(sweep),
     });
     let mut rows: Vec<_> = replays.chain(rows).collect();
-    rows.sort_by_key(|row| row.judgment);
+    rows.order_by(|row| row.judgment);
     let mut out = "| test | runs | result | reason | checked |\n|---|---|---|---|---|\n".to_owned();
     for Row { result: (sign, word), name, runs, why, judged, .. } in rows {
         let [name, why] = [name, why].map(|text| text.replace('|', "\\|").replace('\n', " "));

@@ -9,6 +9,7 @@ use super::text::count;
 use crate::lang::lists::{names_or_number, unchecked};
 use crate::lang::{fragment, invariant_titles, padded, translate};
 use crate::program::{as_called, quoted};
+use crate::sort::Sort;
 use crate::story::words::{first_clauses, spoken};
 
 /// The column after the heading of a line.
@@ -135,7 +136,7 @@ fn not_checked(out: &mut String, sweep: &SweepSummary) {
 
 fn failures(out: &mut String, sweep: &SweepSummary) {
     let mut failing: Vec<&Violated> = sweep.violated.iter().filter(|it| !it.expected).collect();
-    failing.sort_by_key(|it| (it.first_seed, it.at.parse::<Duration>().ok()));
+    failing.order_by(|it| (it.first_seed, it.at.parse::<Duration>().ok()));
     for violated in failing.iter().take(EXPLAINED_MAX) {
         line(
             out,

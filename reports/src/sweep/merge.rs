@@ -1,6 +1,7 @@
 //! Merges the summaries of two ranges of seeds.
 
 use super::summary::{Aborted, Exempt, FaultTally, SweepSummary, Timing, Violated};
+use crate::sort::Sort;
 
 /// Adds the counts of `later` to `whole`. The caller checks the ranges and judges the result.
 pub fn append(whole: &mut SweepSummary, later: &SweepSummary) {
@@ -15,7 +16,7 @@ pub fn append(whole: &mut SweepSummary, later: &SweepSummary) {
     whole.missing.extend(&later.missing);
     // Each shard replays all failure files. The worst result of a file counts.
     whole.replayed.extend_from_slice(&later.replayed);
-    whole.replayed.sort_unstable();
+    whole.replayed.order();
     whole.replayed.dedup_by(|one, other| one.file == other.file);
     for (sum, more) in whole.invariants.iter_mut().zip(&later.invariants) {
         sum.held += more.held;

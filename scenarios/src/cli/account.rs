@@ -8,6 +8,7 @@ use partitura::check::is_path;
 use partitura::document::Problem;
 use partitura::failure::{Contents, Skipped};
 use reports::program::PROGRAM;
+use reports::sort::Sort;
 use reports::sweep::count;
 use serde::Serialize;
 
@@ -72,7 +73,7 @@ impl Account {
         let files = self.scenario_files.iter().chain(&self.failure_files);
         let mut known: BTreeSet<PathBuf> = files.map(|it| identity(it)).collect();
         self.skipped.retain(|skipped| known.insert(identity(&skipped.name)));
-        self.skipped.sort();
+        self.skipped.order();
     }
 
     /// A line for each reason to skip, and one with the numbers.

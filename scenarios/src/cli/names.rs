@@ -5,6 +5,7 @@ use std::ffi::OsStr;
 
 use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
 use clap::{Arg, Command, Error};
+use reports::sort::Sort;
 
 use crate::catalog;
 use crate::registry;
@@ -45,7 +46,7 @@ impl TypedValueParser for MutantName {
 pub(super) fn mutants() -> Vec<&'static str> {
     let all = registry::ALL.iter().flat_map(|protocol| protocol.mutants);
     let mut names: Vec<&str> = all.map(|info| info.mutant.0).collect();
-    names.sort_unstable();
+    names.order();
     names.dedup();
     names
 }

@@ -6,6 +6,7 @@
 use partitura::run::{Prepared, prepare, recorded};
 use reports::Report;
 use reports::formats::{NamedWait, forget_setting, named_waits};
+use reports::sort::Sort;
 use serde_json::{Value, json};
 use sim_engine::{Duration, Instant};
 
@@ -31,7 +32,7 @@ pub(super) fn keep(scenario: &Scenario, prepared: &Prepared, report: &mut Report
     }
     let waits = named_waits(report);
     let mut settings: Vec<&str> = waits.iter().map(|wait| wait.setting.as_str()).collect();
-    settings.sort_unstable();
+    settings.order();
     settings.dedup();
     let runs = u64::try_from(settings.len()).unwrap_or(u64::MAX);
     if runs.saturating_mul(report.outcome.events) > EVENTS_MAX {

@@ -1,6 +1,8 @@
 //! Judges all recordings of one case together. A simulation with enough jitter would contain every
 //! recorded time, so the simulated times must not vary much more than the real ones.
 
+use reports::sort::Sort;
+
 use super::limits::{drawn, limit};
 use super::micros::Micros;
 use super::recording::Recording;
@@ -17,7 +19,7 @@ pub(crate) fn judge_together(recordings: &[Recording], all: &mut [Conformity]) {
         let case = recordings.iter().zip(&*all).filter(|(other, _)| is_same(other));
         let mut case: Vec<&Conformity> = case.map(|(_, one)| one).collect();
         // A file that is named twice counts once.
-        case.sort_by_key(|one| &one.recording);
+        case.order_by(|one| &one.recording);
         case.dedup_by_key(|one| &one.recording);
         let own = &all[index].windows;
         let why = own.iter().enumerate().map(|(at, window)| {

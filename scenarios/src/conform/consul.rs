@@ -9,6 +9,7 @@ use partitura::document::{Complaint, Path, Problem};
 use partitura::run::{Prepared, Timetable};
 use partitura::sweep::Workers;
 use protocols::consul::Consul;
+use reports::sort::Sort;
 use serde_json::{Value, json};
 use sim_engine::{Ending, NodeId, Operation, PlannedOperation, Protocol, Reply, Rng, RngPurpose};
 
@@ -128,8 +129,8 @@ impl<'r> Plan<'r> {
                 plan.clients.push((agent, "default"));
             }
         }
-        plan.steps.sort_by_key(|step| step.at);
-        plan.reads.sort_unstable();
+        plan.steps.order_by(|step| step.at);
+        plan.reads.order();
         Ok(plan)
     }
 

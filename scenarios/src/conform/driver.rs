@@ -1,6 +1,7 @@
 //! The actions of the driver of a recording, parsed from its list of faults.
 
 use partitura::document::{Complaint, Path, Problem, quoted};
+use reports::sort::Sort;
 
 use super::micros::Micros;
 use super::recording::{DriverActionFile, Recording};
@@ -112,7 +113,7 @@ impl Driver {
                 .map_err(|complaint| recording.document.problem(complaint))?;
         }
         driver.actions.extend(omitted_commands(recording, &driver.actions));
-        driver.actions.sort_by_key(|action| action.at);
+        driver.actions.order_by(|action| action.at);
         await_migrations(&mut driver.actions);
         driver.complete_probe(recording);
         Ok(driver)

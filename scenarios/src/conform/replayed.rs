@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use reports::sort::Sort;
 use serde_json::{Value, json};
 use sim_engine::Replay;
 
@@ -204,12 +205,12 @@ impl Observed {
     /// Adds the replies that differ from the one before. A lost connection is no reply.
     fn add_changes(&mut self, mut replies: Vec<(Micros, String)>) {
         replies.retain(|(_, reply)| reply == OK || reply.starts_with("\"(error)"));
-        replies.sort_by_key(|(at, _)| *at);
+        replies.order_by(|(at, _)| *at);
         replies.dedup_by(|next, last| next.1 == last.1);
         for (at, details) in replies.into_iter().skip_while(|(_, reply)| reply == OK) {
             self.events.push(Seen { at, source: "driver".to_owned(), kind: CLIENT_REPLY, details });
         }
-        self.events.sort_by_key(|seen| seen.at);
+        self.events.order_by(|seen| seen.at);
     }
 }
 
@@ -264,7 +265,7 @@ fn details(observed: &Observed, kind: &str, detail: &str) -> String {
 /// The replies of one node after the other, without the time that they took.
 fn replies(observed: &Observed, kind: &str) -> String {
     let mut own: Vec<&Seen> = observed.since_fault().filter(|seen| seen.kind == kind).collect();
-    own.sort_by_key(|seen| &seen.source);
+    own.order_by(|seen| &seen.source);
     let text = own.into_iter().map(reply_text);
     text.collect::<Vec<_>>().join("; ")
 }

@@ -5,6 +5,7 @@
 
 use partitura::document::{Complaint, Path, Problem};
 use partitura::run::Timetable;
+use reports::sort::Sort;
 use serde_json::Value;
 use sim_engine::{Key, NodeId, PlannedOperation, Rng, RngPurpose};
 
@@ -275,7 +276,7 @@ impl<'r> Stage<'r> {
                 });
             }
         }
-        operations.sort_by_key(|planned| planned.at);
+        operations.order_by(|planned| planned.at);
         operations
     }
 }

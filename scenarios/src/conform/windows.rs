@@ -1,5 +1,6 @@
 //! Compares recorded times with the range of simulated ones.
 
+use reports::sort::Sort;
 use serde::Serialize;
 
 use super::driver::EventKind;
@@ -96,7 +97,7 @@ pub(crate) struct Spread {
 
 impl Spread {
     pub(super) fn of(mut times: Vec<Micros>) -> Option<Self> {
-        times.sort_unstable();
+        times.order();
         let last = times.len().checked_sub(1)?;
         let at = |per_mille: usize| times[(last * per_mille + 500) / 1000];
         // The ends are quantiles, too: more seeds must not widen the range.

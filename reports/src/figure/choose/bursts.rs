@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_engine::{EventId, EventKind, Instant, NodeId};
+use sim_engine::{EventId, EventKind, Instant, NodeId, VecMap};
 
 use super::pick::causes_of;
 use crate::sort::{IntoSet, Sort};
@@ -63,7 +63,7 @@ pub(super) fn retries(
     }
     let mut found = BTreeMap::new();
     // If several nodes repeat the same request, the first one with a step stands for them.
-    let mut senders = BTreeMap::new();
+    let mut senders = VecMap::new();
     for node in story.steps.iter().filter_map(|step| step.node.zip(Some(step.at))) {
         for m in messages.clone().filter(|m| (m.from, m.sent_at) == node) {
             senders.entry((m.kind, m.label)).or_insert(m.from);

@@ -1,8 +1,8 @@
 //! Streams: consecutive operations of a client with the same outcome, drawn as one box.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use sim_engine::{Ending, EventKind, Meaning, NodeId, Operation, TraceEvent};
+use sim_engine::{Ending, EventKind, Meaning, NodeId, Operation, TraceEvent, VecMap};
 
 use super::pick::is_open;
 use crate::report::violations;
@@ -37,7 +37,7 @@ pub(crate) struct Stream {
 /// The streams of the first clients; none if operations are few, or if single ones explain a
 /// violation.
 pub(super) fn find(scene: &Scene<'_>, window: Window) -> Vec<Stream> {
-    let mut by_client: BTreeMap<NodeId, Vec<usize>> = BTreeMap::new();
+    let mut by_client: VecMap<NodeId, Vec<usize>> = VecMap::new();
     let is_shown = |op: &Op<'_>| window.holds(op.from) && scene.lesson.lists(op.client);
     for (i, op) in scene.ops.iter().enumerate().filter(|(_, op)| is_shown(op)) {
         by_client.entry(op.client).or_default().extend(op.end.map(|_| i));

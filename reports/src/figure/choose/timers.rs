@@ -1,8 +1,8 @@
 //! Selects the timers to draw.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use sim_engine::{Duration, EventId, How, Meaning, NodeId};
+use sim_engine::{Duration, EventId, How, Meaning, NodeId, VecMap};
 
 use super::pick;
 use crate::sort::{IntoSet, Sort};
@@ -57,7 +57,7 @@ pub(super) fn timers_of(scene: &Scene<'_>, story: &Story) -> Vec<usize> {
 fn clocks_of(scene: &Scene<'_>) -> BTreeSet<usize> {
     const TICKS_MIN: usize = 4;
     const OFTEN: usize = 20;
-    let mut by_timer: BTreeMap<(NodeId, &str), Vec<usize>> = BTreeMap::new();
+    let mut by_timer: VecMap<(NodeId, &str), Vec<usize>> = VecMap::new();
     for (i, fired) in scene.fired.iter().enumerate() {
         by_timer.entry((fired.node, fired.timer)).or_default().push(i);
     }

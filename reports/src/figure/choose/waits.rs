@@ -1,8 +1,8 @@
 //! Waits: long intervals that end in a change of role.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use sim_engine::{Action, FaultView, Instant, Meaning, NodeId, RoleClass, Selector};
+use sim_engine::{Action, FaultView, Instant, Meaning, NodeId, RoleClass, Selector, VecMap};
 
 use super::Chosen;
 use crate::sort::IntoSet;
@@ -99,8 +99,8 @@ fn after_faults(scene: &Scene<'_>) -> Vec<Wait> {
     let any_command = Action::Admin { nodes: Selector::Node(NodeId::new(0)), command: () };
     let commands: BTreeSet<Instant> =
         scene.steps_with(&any_command).map(|event| event.at).into_set();
-    let mut latest = BTreeMap::new();
-    let mut waits = BTreeMap::new();
+    let mut latest = VecMap::new();
+    let mut waits = VecMap::new();
     for state in scene.states.iter().filter(|state| state.from < state.to) {
         let Some(earlier) = latest.insert(state.node, state) else { continue };
         let old = earlier.standing;

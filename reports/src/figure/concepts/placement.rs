@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use sim_engine::{Duration, EventKind, Instant, Meaning, NodeId, TraceEvent};
+use sim_engine::{Duration, EventKind, Instant, Meaning, NodeId, TraceEvent, VecMap};
 
 use crate::sort::Sort;
 use crate::story::{Scene, before, words};
@@ -22,7 +22,7 @@ const HUE_ORDER: [u8; 8] = [0, 1, 2, 5, 4, 3, 6, 7];
 /// What the nodes that are up have declared at one time.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Placement<'a> {
-    nodes: BTreeMap<NodeId, &'a [Meaning]>,
+    nodes: VecMap<NodeId, &'a [Meaning]>,
 }
 
 /// Positions with their owner.
@@ -78,7 +78,7 @@ impl<'a> Placement<'a> {
     /// The placement just before an event.
     pub(super) fn before(scene: &Scene<'a>, event: &TraceEvent) -> Self {
         let earlier = scene.events().take_while(|other| other.id < event.id);
-        let mut nodes = BTreeMap::new();
+        let mut nodes = VecMap::new();
         nodes.extend(earlier.filter_map(|other| declaration(scene, other)));
         nodes.retain(|node, _| !scene.is_down(*node, event.at));
         Self { nodes }
@@ -225,7 +225,7 @@ fn all_phases<'a>(scene: &Scene<'a>) -> Option<Vec<Phase<'a>>> {
         return None;
     }
     let mut phases: Vec<Phase<'a>> = Vec::new();
-    let mut declared = BTreeMap::new();
+    let mut declared = VecMap::new();
     let crashes: BTreeSet<Instant> = scene.downs.iter().map(|down| down.from).collect();
     for events in scene.trace.events.chunk_by(|one, next| one.at == next.at) {
         let at = events[0].at;

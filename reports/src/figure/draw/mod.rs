@@ -10,7 +10,7 @@ mod plot;
 mod rows;
 mod shapes;
 
-use std::collections::BTreeMap;
+use sim_engine::VecMap;
 
 use crate::figure::layout::{Layout, Plot};
 use crate::preset::{SLIDE, SLIDE_TEXT};
@@ -28,7 +28,7 @@ struct Pen<'l> {
     plot: &'l Plot,
     prefix: String,
     /// The ids and colors of the hatch patterns that have been used.
-    hatches: BTreeMap<String, Token>,
+    hatches: VecMap<String, Token>,
 }
 
 /// Draws layouts below each other in one document.
@@ -45,7 +45,7 @@ fn document(pages: &[(&Layout, Px)], prefix: &str) -> String {
         layout: first,
         plot: &first.plot,
         prefix: prefix.to_owned(),
-        hatches: BTreeMap::new(),
+        hatches: VecMap::new(),
     };
     pen.open(pages, height);
     for ((layout, y), n) in pages.iter().zip(0..) {

@@ -1,8 +1,6 @@
 //! The order of lanes: servers by their side of a partition, clients near their partners.
 
-use std::collections::BTreeMap;
-
-use sim_engine::NodeId;
+use sim_engine::{NodeId, VecMap};
 
 use crate::figure::choose::Chosen;
 use crate::sort::Sort;
@@ -22,7 +20,7 @@ pub(super) fn node_order(scene: &Scene<'_>, main: Option<&Vec<Vec<NodeId>>>) -> 
     let mut nodes: Vec<NodeId> =
         scene.trace.node_list.ids().filter(|id| !scene.is_client(*id)).collect();
     if let Some(groups) = main {
-        let mut first: BTreeMap<usize, usize> = BTreeMap::new();
+        let mut first: VecMap<usize, usize> = VecMap::new();
         for (i, node) in nodes.iter().enumerate() {
             first.entry(group_of(groups, *node)).or_insert(i);
         }

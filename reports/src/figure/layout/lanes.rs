@@ -1,8 +1,8 @@
 //! Selects and orders the lanes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use sim_engine::{FaultView, Meaning, NodeId, RoleClass};
+use sim_engine::{FaultView, Meaning, NodeId, RoleClass, VecMap};
 
 use super::lane_order::{are_apart, client_order, node_order};
 use crate::figure::choose::{Chosen, Panel, decisive};
@@ -162,7 +162,8 @@ fn place<'a>(scene: &Scene<'a>, node: NodeId) -> Option<&'a String> {
 /// True if there are several places, and nodes share one. A failure detection has its own order.
 fn shares_places(scene: &Scene<'_>) -> bool {
     let nodes = scene.trace.node_list.ids().filter(|id| !scene.is_client(*id));
-    let placed: Vec<&String> = nodes.filter_map(|node| place(scene, node)).collect();
+    // With `Some`, the set shares its code with that of `has_frames`.
+    let placed: Vec<_> = nodes.filter_map(|node| place(scene, node)).map(Some).collect();
     scene.detection.is_none() && (2..placed.len()).contains(&placed.iter().into_set().len())
 }
 
@@ -252,7 +253,7 @@ fn keep_most_active(
     nodes: &mut Vec<NodeId>,
     most: usize,
 ) {
-    let mut events: BTreeMap<NodeId, usize> = BTreeMap::new();
+    let mut events: VecMap<NodeId, usize> = VecMap::new();
     for node in story.steps.iter().filter_map(|step| step.node) {
         *events.entry(node).or_default() += 1_000;
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::NodeId;
+use sim_engine::{NodeId, VecMap};
 
 use crate::sort::Sort;
 use crate::story::{Fate, Message, Scene};
@@ -15,7 +15,7 @@ const SAMPLES_MIN: usize = 5;
 /// The median delay of each link, in nanoseconds.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Pace {
-    links: BTreeMap<(NodeId, NodeId), u64>,
+    links: VecMap<(NodeId, NodeId), u64>,
 }
 
 impl Pace {

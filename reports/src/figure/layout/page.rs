@@ -1,8 +1,6 @@
 //! The page of a figure: title, plots, tables, captions, legend and footer.
 
-use std::collections::BTreeMap;
-
-use sim_engine::{DropCause, Tone};
+use sim_engine::{DropCause, Tone, VecMap};
 
 use super::{BarStyle, Plot};
 use crate::svg::sketch::Sketch;
@@ -36,7 +34,7 @@ pub(crate) struct Layout {
     pub(crate) legend: Vec<LegendItem>,
     pub(crate) footer: Footer,
     /// The number of lost messages that are not drawn, by cause.
-    pub(crate) losses_hidden: BTreeMap<DropCause, u64>,
+    pub(crate) losses_hidden: VecMap<DropCause, u64>,
 }
 
 impl Layout {

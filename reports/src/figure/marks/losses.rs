@@ -1,18 +1,16 @@
 //! Counts the lost messages that are not drawn.
 
-use std::collections::BTreeMap;
-
-use sim_engine::DropCause;
+use sim_engine::{DropCause, VecMap};
 
 use crate::figure::layout::Layout;
 use crate::sort::IntoSet;
 use crate::story::{Fate, Scene, words};
 
 /// The number of lost messages that are not drawn, by cause.
-pub(crate) fn hidden(scene: &Scene<'_>, layout: &Layout) -> BTreeMap<DropCause, u64> {
+pub(crate) fn hidden(scene: &Scene<'_>, layout: &Layout) -> VecMap<DropCause, u64> {
     let arrows = layout.plots().flat_map(|plot| &plot.arrows);
-    let drawn = arrows.flat_map(|arrow| &arrow.messages).into_set();
-    let mut hidden = BTreeMap::new();
+    let drawn = arrows.flat_map(|arrow| &arrow.messages).copied().into_set();
+    let mut hidden = VecMap::new();
     for message in &scene.messages {
         if let Fate::Lost { why, .. } = message.fate
             && !drawn.contains(&message.id)
@@ -24,7 +22,7 @@ pub(crate) fn hidden(scene: &Scene<'_>, layout: &Layout) -> BTreeMap<DropCause, 
 }
 
 /// `57 lost messages are not drawn (50 partition, 7 random loss).`
-pub(crate) fn sentence(hidden: &BTreeMap<DropCause, u64>) -> Option<String> {
+pub(crate) fn sentence(hidden: &VecMap<DropCause, u64>) -> Option<String> {
     let total: u64 = hidden.values().sum();
     if total == 0 {
         return None;

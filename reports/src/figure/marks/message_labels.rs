@@ -1,8 +1,6 @@
 //! The labels of arrows.
 
-use std::collections::BTreeMap;
-
-use sim_engine::Meaning;
+use sim_engine::{Meaning, VecMap};
 
 use super::messages::token;
 use crate::figure::choose::{Fold, Panel, is_open};
@@ -19,7 +17,7 @@ pub(crate) const DUPLICATE: &str = "×2";
 
 /// One label for all arrows of a round that have the same text.
 pub(super) fn contents(frame: &Frame<'_>, lines: &[(&Message<'_>, Segment)]) -> Vec<Label> {
-    let mut by_text: BTreeMap<String, Vec<&(&Message<'_>, Segment)>> = BTreeMap::new();
+    let mut by_text: VecMap<String, Vec<&(&Message<'_>, Segment)>> = VecMap::new();
     for pair in lines.iter().filter(|(message, _)| is_labeled(frame, message)) {
         by_text.entry(text_of(frame, pair.0)).or_default().push(pair);
     }

@@ -1,8 +1,6 @@
 //! Messages as arrows.
 
-use std::collections::BTreeMap;
-
-use sim_engine::{DropCause, EventKind, Instant, NodeId};
+use sim_engine::{DropCause, EventKind, Instant, NodeId, VecMap};
 
 use super::{message_labels as labels, walls};
 use crate::figure::layout::{Arrow, Frame, Head, Line, Mark};
@@ -16,7 +14,7 @@ const STEEP: Px = 60;
 
 /// The arrows of the selected messages, with their labels.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
-    let mut rounds: BTreeMap<(Instant, NodeId, &str), Vec<&Message<'_>>> = BTreeMap::new();
+    let mut rounds: VecMap<(Instant, NodeId, &str), Vec<&Message<'_>>> = VecMap::new();
     for message in frame.chosen.messages.iter().map(|i| &frame.scene.messages[*i]) {
         rounds.entry((message.sent_at, message.from, message.kind)).or_default().push(message);
     }
@@ -76,7 +74,7 @@ fn join_exchange(frame: &Frame<'_>, arrows: &mut [Arrow], reply: &Message<'_>) -
 
 /// Groups lost messages by cause and direction.
 fn lost_groups<'m, 'a>(frame: &Frame<'_>, group: &[&'m Message<'a>]) -> Vec<Vec<&'m Message<'a>>> {
-    let mut lost: BTreeMap<(DropCause, bool, Option<NodeId>), Vec<&Message<'_>>> = BTreeMap::new();
+    let mut lost: VecMap<(DropCause, bool, Option<NodeId>), Vec<&Message<'_>>> = VecMap::new();
     for message in group {
         if let Fate::Lost { why, .. } = message.fate {
             let is_down = frame.lanes.y(message.to) > frame.lanes.y(message.from);

@@ -1,8 +1,6 @@
 //! The number of keys of each node as a bar, with what it has lost.
 
-use std::collections::BTreeMap;
-
-use sim_engine::{Instant, NodeId, Tone};
+use sim_engine::{Instant, NodeId, Tone, VecMap};
 
 use super::snapshots::Shot;
 use crate::figure::choose::Chosen;
@@ -21,7 +19,7 @@ pub(super) fn count(scene: &Scene<'_>, node: NodeId, at: Instant) -> Option<i64>
 
 /// The time just before the greatest loss of keys that lasts until the last snapshot.
 pub(super) fn before_loss(scene: &Scene<'_>, chosen: &Chosen) -> Option<Instant> {
-    let mut peaks: BTreeMap<NodeId, (i64, Option<Instant>)> = BTreeMap::new();
+    let mut peaks: VecMap<NodeId, (i64, Option<Instant>)> = VecMap::new();
     for holding in scene.holdings.iter().filter(|holding| holding.at <= chosen.end_shot) {
         let Some(keys) = holding.keys() else { continue };
         let peak = peaks.entry(holding.node).or_default();

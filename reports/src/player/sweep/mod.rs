@@ -9,6 +9,7 @@ pub use violation::ShownFailure;
 
 use super::page::{escaped, page, translated};
 use crate::lang::invariant_title;
+use crate::sort::Sort;
 use crate::sweep::{Exempt, Judgment, Replayed, SweepSummary, count, replayed};
 use html::{commit, details, paragraph, prose, sentences, subheading, table};
 
@@ -33,7 +34,7 @@ pub fn sweep_page(
     });
     let replays = replayed(sweeps).map(|it| ((it.expectation, it.words().1), replay(it)));
     let mut sections: Vec<_> = replays.chain(sections).collect();
-    sections.sort_by_key(|(result, _)| *result);
+    sections.order_by(|(result, _)| *result);
     let groups = sections.chunk_by(|one, next| one.0 == next.0);
     let counts = groups.map(|all| match all[0].0 {
         (_, Replayed::KNOWN_FAILURE) => {
@@ -111,7 +112,7 @@ fn section(
     }
     // One bug often violates many invariants, so only the first card is open.
     let mut failures: Vec<_> = sweep.violated.iter().zip(&pictures.failures).collect();
-    failures.sort_by_key(|(violated, _)| violated.expected);
+    failures.order_by(|(violated, _)| violated.expected);
     for (index, (violated, shown)) in failures.into_iter().enumerate() {
         parts.push(violation::card(sweep, violated, shown.as_ref(), index == 0));
     }

@@ -1,14 +1,13 @@
 //! The captions of a script: each step with its result, what the protocol does about it, and how
 //! things stand at the end.
 
-use std::collections::BTreeSet;
-
 use sim_engine::{
     Caption, Detail, Ending, EventKind, Instant, NodeId, Operation, Reply, TraceEvent,
 };
 
 use super::{Draft, Drafts, Kind};
 use crate::script::Script;
+use crate::sort::Sort;
 use crate::story::scene::{Op, Scene};
 use crate::story::script;
 use crate::story::sentence::Sentence;
@@ -73,8 +72,9 @@ impl<'a> Drafts<'_, 'a> {
         let scene = self.scene;
         let begin = script::begin(scene);
         let facts = self.list.iter().filter(|draft| matches!(draft.kind, Kind::Fact(_)));
-        let mut routine: BTreeSet<Kind> =
-            facts.filter(|it| it.at < begin).map(|it| it.kind).collect();
+        let mut routine: Vec<Kind> = facts.filter(|it| it.at < begin).map(|it| it.kind).collect();
+        routine.order();
+        routine.dedup();
         let least = (scene.ops.len() / OPERATIONS_PER_ROUTINE).max(2 * scene.trace.node_list.len());
         routine.retain(|kind| self.list.iter().filter(|draft| draft.kind == *kind).count() > least);
         self.list.retain(|draft| !scene.has_workload() || !routine.contains(&draft.kind));

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use sim_engine::{
-    EventId, EventKind, Meaning, NodeId, NodePart, RoleClass, TraceEvent, Wait, WaitKind,
+    EventId, EventKind, Meaning, NodeId, NodePart, RoleClass, TraceEvent, VecMap, Wait, WaitKind,
 };
 
 use super::faults::{self, Hindrance};
@@ -98,7 +98,7 @@ fn slow_syncs(
 }
 
 fn first_writes<'a>(scene: &Scene<'a>) -> BTreeMap<EventId, &'a TraceEvent> {
-    let mut disks: BTreeMap<NodeId, (u64, VecDeque<&TraceEvent>)> = BTreeMap::new();
+    let mut disks: VecMap<NodeId, (u64, VecDeque<&TraceEvent>)> = VecMap::new();
     let mut first_writes = BTreeMap::new();
     for event in scene.events() {
         let Some(node) = event.node else { continue };

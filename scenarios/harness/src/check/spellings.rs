@@ -1,5 +1,6 @@
 //! Replaces the options of real systems in a scenario by the settings that they stand for.
 
+use reports::sort::Sort;
 use serde_json::{Map, Value, json};
 use sim_engine::{Duration, Spelling, Spellings, Unit};
 
@@ -137,7 +138,7 @@ impl Speller<'_> {
             }
         }
         // An earlier pass has left only our names, so another spelling is the later change.
-        written.sort_by_key(|option| !option.has_our_name);
+        written.order_by(|option| !option.has_our_name);
         written.iter().try_for_each(|option| self.assign(option, config))?;
         Ok(written)
     }

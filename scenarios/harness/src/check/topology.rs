@@ -1,9 +1,9 @@
 //! The rooms of a scenario: checks names, places of nodes, and that all rooms are connected.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use sim_engine::faults::RoomLinks;
-use sim_engine::{Room, RoomLink, Topology};
+use sim_engine::{Room, RoomLink, Topology, VecMap};
 
 use super::nodes::NodeFile;
 use super::rules::{check_delay, plain_name};
@@ -34,7 +34,7 @@ pub(crate) fn topology(
 }
 
 fn rooms(file: &TopologyFile, nodes: &[NodeFile<'_>], path: &Path) -> Result<Vec<Room>, Complaint> {
-    let mut taken: BTreeMap<&str, &str> =
+    let mut taken: VecMap<&str, &str> =
         nodes.iter().map(|node| (node.name.as_str(), "node")).collect();
     let mut take = |name, thing, path: &Path| {
         plain_name(name, thing, path)?;

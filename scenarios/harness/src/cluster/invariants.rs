@@ -1,13 +1,11 @@
 //! The invariants that a test of a user's servers supplies.
 
-use std::collections::BTreeMap;
-
 use protocols_kit::{
     RecoveryInvariant, impairment, liveness, round_trip, safety, servers, too_slow,
 };
 use sim_engine::{
     Duration, Ended, Ending, Instant, Invariant, InvariantInfo, Look, NodeId, Operation, Reads,
-    Recovery, Violation,
+    Recovery, VecMap, Violation,
 };
 
 use super::host::{Config, HostNode};
@@ -77,7 +75,7 @@ impl RecoveryInvariant<HostNode> for ServesAgain {
         // An early success would hide servers that stop again, and reads would hide updates.
         let middle = window.since + Duration::nanos(window.length().as_nanos() / 2);
         let late = recovery.history.operations.iter().filter(|record| record.invoked_at >= middle);
-        let mut ends_of_kind: BTreeMap<&str, Vec<&Ended>> = BTreeMap::new();
+        let mut ends_of_kind: VecMap<&str, Vec<&Ended>> = VecMap::new();
         for record in late {
             let kind = match &record.operation {
                 Operation::Read { .. } => "read",

@@ -1,5 +1,6 @@
 //! JSON for readers: short values on one line, fields in the order of a scenario file.
 
+use reports::sort::Sort;
 use serde_json::Value;
 
 /// The longest line; longer values are split.
@@ -131,7 +132,7 @@ fn members(value: &Value) -> Vec<(&str, &Value)> {
     let mut all: Vec<(&str, &Value)> =
         value.as_object().into_iter().flatten().map(|(name, v)| (name.as_str(), v)).collect();
     let rank = |name: &str| ORDER.iter().position(|known| *known == name).unwrap_or(ORDER.len());
-    all.sort_by_key(|(name, _)| rank(name));
+    all.order_by(|(name, _)| rank(name));
     all
 }
 

@@ -4,6 +4,7 @@
 use std::ops::Range;
 
 use reports::program::{PROGRAM, quoted};
+use reports::sort::Sort;
 use serde_json::{Value, json};
 
 use super::formats::{
@@ -148,7 +149,7 @@ impl<'t> Upgrade<'t> {
     /// `written` is the text itself, or the one with comments that it was made from.
     fn edit(mut self, written: &str) -> Upgraded {
         visit_values(self.text, &mut |found| self.visit(&found));
-        self.edits.sort_by_key(|edit| (edit.range.start, edit.range.end));
+        self.edits.order_by(|edit| (edit.range.start, edit.range.end));
         let mut out = String::new();
         let mut end = 0;
         for edit in &self.edits {

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::ops::Range;
 
 use reports::Report;
+use reports::sort::Sort;
 use sim_engine::{Duration, EventKind, Instant, Recording, Stopped, TraceEvent};
 
 use super::prepared::{Prepared, Run, run, run_with_deviations};
@@ -56,7 +57,7 @@ fn detailed_periods(prepared: &Prepared, run: &Run) -> Vec<Range<Instant>> {
     // The finding of a run that a limit has stopped is the limit.
     if margin >= MARGIN_MIN && matches!(run.outcome.stopped, Stopped::Time | Stopped::Quiet) {
         let mut outages = run.outcome.outages(&run.trace, prepared.refusals);
-        outages.sort_by_key(|outage| Reverse(outage.length()));
+        outages.order_by(|outage| Reverse(outage.length()));
         subjects.extend(outages.into_iter().map(|outage| outage.time));
         let first_omitted =
             run.trace.outlined().first().map_or(Instant::NEVER, |period| period.start);
@@ -79,7 +80,7 @@ fn violations(run: &Run, margin: Duration) -> Vec<Range<Instant>> {
     let events = &run.trace.events;
     let mut found: Vec<_> =
         run.outcome.invariants.iter().flat_map(|result| &result.violation).collect();
-    found.sort_by_key(|violation| (violation.exemption.is_some(), violation.at));
+    found.order_by(|violation| (violation.exemption.is_some(), violation.at));
     let mut times = Vec::new();
     for violation in found {
         times.push(before(violation.at, margin.times(4))..violation.at);

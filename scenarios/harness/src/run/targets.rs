@@ -1,10 +1,8 @@
 //! Converts the action and the condition of a step and checks their names.
 
-use std::collections::BTreeMap;
-
 use sim_engine::faults::{CrashInStep, Partition, RoomLinks};
 use sim_engine::{
-    Action, Condition, Direct, Fault, FilterAction, NodeId, Occurrence, Release, Selector,
+    Action, Condition, Direct, Fault, FilterAction, NodeId, Occurrence, Release, Selector, VecMap,
 };
 
 use super::names::{Bound, Names};
@@ -152,7 +150,7 @@ impl Targets<'_> {
         if groups.is_empty() {
             return Err(Complaint::new(path, "`groups` must have at least one entry"));
         }
-        let mut taken = BTreeMap::new();
+        let mut taken = VecMap::new();
         let mut has_rest = false;
         let mut parted = Vec::new();
         for (index, group) in groups.iter().enumerate() {

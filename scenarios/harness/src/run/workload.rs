@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use sim_engine::{
-    Chaos, Delay, Instant, Key, NodeId, Operation, PlannedOperation, Rng, RngPurpose,
+    Chaos, Delay, Instant, Key, NodeId, Operation, PlannedOperation, Rng, RngPurpose, VecMap,
 };
 
 use super::custom;
@@ -159,7 +159,7 @@ impl Workloads {
 
     /// The operations of one seed: listed ones, then random ones in the order of time.
     pub(crate) fn draw(&self, seed: u64) -> Vec<PlannedOperation> {
-        let mut rng: BTreeMap<NodeId, Rng> = BTreeMap::new();
+        let mut rng: VecMap<NodeId, Rng> = VecMap::new();
         let mut drafts = Vec::new();
         for load in &self.loads {
             for client in &load.clients {
@@ -185,7 +185,7 @@ impl Workloads {
         let mut newest: BTreeMap<Key, i64> = BTreeMap::new();
         let mut inserted: Vec<Key> = Vec::new();
         let mut read_back = 0;
-        let mut latest: BTreeMap<NodeId, (i64, Key)> = BTreeMap::new();
+        let mut latest: VecMap<NodeId, (i64, Key)> = VecMap::new();
         let planned = drafts.iter().filter_map(|draft| {
             let mut key = draft.keys.0;
             let old = newest.get(&key).copied().unwrap_or(0);

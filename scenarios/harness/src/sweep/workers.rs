@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 use std::time::Duration;
 
+use reports::sort::Sort;
 use reports::sweep::{Seconds, Timing};
 
 use crate::document::Problem;
@@ -99,7 +100,7 @@ impl Workers {
         for thread in threads {
             all.extend(thread?);
         }
-        all.sort_unstable_by_key(|(offset, _)| *offset);
+        all.order_by(|(offset, _)| *offset);
         let last = last.into_inner();
         let counted = all.into_iter().filter(|(offset, _)| *offset <= last);
         Ok(Done { results: counted.map(|(_, result)| result).collect() })

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use sim_engine::{EventId, EventKind, Meaning, NodeId, Row, Trace, TraceEvent, ViolationRecord};
+use sim_engine::{
+    EventId, EventKind, Meaning, NodeId, Row, Trace, TraceEvent, VecMap, ViolationRecord,
+};
 
 use super::inspection::{DiskCopy, abridged};
 use crate::document::Problem;
@@ -231,7 +233,7 @@ impl Step<'_> {
 /// The steps in order. Messages that have waited for a sync belong to the step that completes it.
 fn steps(trace: &Trace) -> Vec<Step<'_>> {
     let mut steps: Vec<Step<'_>> = Vec::new();
-    let mut states: BTreeMap<Option<NodeId>, &[Row]> = BTreeMap::new();
+    let mut states: VecMap<Option<NodeId>, &[Row]> = VecMap::new();
     for event in &trace.events {
         let is_of_client = event.node.is_some_and(|node| trace.node_list.node_spec(node).is_client);
         let is_effect = match event.what {

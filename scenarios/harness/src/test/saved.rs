@@ -5,6 +5,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use reports::proof;
+use reports::sort::Sort;
 use reports::sweep::Judgment;
 use sim_engine::Recording;
 
@@ -134,7 +135,7 @@ fn described(failure: &Failure, rows: Option<String>, path: &Path) -> Result<Str
     });
     let mut lines: Vec<_> = steps.chain(operations).collect();
     if lines.iter().all(|(at, _)| at.is_some()) {
-        lines.sort_by_key(|(at, _)| *at);
+        lines.order_by(|(at, _)| *at);
     }
     let mut text = format!("`{invariant}` is violated at {at}: {why}\n");
     if let Some(Shrunk { before, after }) = failure.shrunk {

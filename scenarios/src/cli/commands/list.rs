@@ -8,6 +8,7 @@ use std::io::IsTerminal;
 use partitura::document::{Problem, quoted};
 use reports::lang::{current, translate};
 use reports::program::PROGRAM;
+use reports::sort::Sort;
 use serde::Serialize;
 
 use crate::cli::answer::Answer;
@@ -95,7 +96,7 @@ pub(super) fn similar_terms(text: &str) -> Option<String> {
     if names.is_empty() {
         return None;
     }
-    names.sort_by_key(|name| (Reverse(shared(name)), name.len()));
+    names.order_by(|name| (Reverse(shared(name)), name.len()));
     names.truncate(TERMS_MAX);
     Some(format!("terms with some of these characters: {}", quoted(&names)))
 }

@@ -5,6 +5,7 @@ use std::fmt::Write;
 
 use reports::lang::translate;
 use reports::program::as_called;
+use reports::sort::Sort;
 use reports::sweep::{Judgment, Replayed, SweepSummary, at_most, count, replayed};
 use serde::Serialize;
 
@@ -82,7 +83,7 @@ impl Verdict {
         let undecided = problems.iter().filter(|problem| problem.is_undecided).count();
         let mut slowest: Vec<&SweepSummary> =
             summaries.iter().filter(|it| !it.is_reused()).collect();
-        slowest.sort_by_key(|summary| std::cmp::Reverse(summary.timing.wall_s));
+        slowest.order_by(|summary| std::cmp::Reverse(summary.timing.wall_s));
         let slowest = slowest.iter().take(SLOWEST);
         let known = replayed(summaries).filter(|replayed| replayed.is_known_failure());
         let known_failures: Vec<Note> = known.map(Note::of_replay).collect();
@@ -123,7 +124,7 @@ impl Verdict {
         let notes = notes.chain(of_files.iter().map(|note| line('✓', note)));
         let mut lines = first_lines(notes.collect(), room(NOTES_MAX));
         let mut problems: Vec<&Finding> = self.problems.iter().collect();
-        problems.sort_by_key(|problem| problem.is_undecided);
+        problems.order_by(|problem| problem.is_undecided);
         let problems = problems.iter().map(|problem| problem.text(room(REASONS_MAX)));
         lines.extend(first_lines(problems.collect(), room(PROBLEMS_MAX)));
         lines.extend(self.input.iter().map(|input| input.text().trim_end().to_owned()));
@@ -183,7 +184,7 @@ fn merged(notes: &[Note]) -> Vec<Note> {
         names.entry(text).or_default().push(name);
     }
     let mut groups: Vec<_> = names.into_iter().collect();
-    groups.sort_by_key(|(_, names)| std::cmp::Reverse(names.len()));
+    groups.order_by(|(_, names)| std::cmp::Reverse(names.len()));
     let note = |(text, names): (&str, Vec<&str>)| {
         let name = match names[..] {
             [one] => one.to_owned(),

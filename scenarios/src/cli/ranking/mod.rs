@@ -10,6 +10,7 @@ use std::cmp::Reverse;
 use std::ops::Range;
 
 use reports::lang::template;
+use reports::sort::Sort;
 
 use super::course::Purpose;
 use super::glossary::{self, Phrase, Term, is_chinese, plain};
@@ -89,9 +90,9 @@ pub(super) fn ranked(scenarios: &[Indexed], words: &[String]) -> Vec<Indexed> {
             partial.push((by_score, scenario));
         }
     }
-    partial.sort_by_key(|(rank, _)| *rank);
+    partial.order_by(|(rank, _)| *rank);
     found.extend(partial.into_iter().take(PARTIAL_MAX));
-    found.sort_by_key(|(rank, _)| *rank);
+    found.order_by(|(rank, _)| *rank);
     found.into_iter().map(|(_, scenario)| scenario.clone()).collect()
 }
 

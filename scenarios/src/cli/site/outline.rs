@@ -8,6 +8,7 @@ use partitura::document::Problem;
 use reports::lang::{self, translate};
 use reports::player::Link;
 use reports::program::PROGRAM;
+use reports::sort::Sort;
 
 use super::source;
 use crate::cli::course::{BASICS, Purpose};
@@ -113,7 +114,7 @@ impl Outline {
             let hint = format!("`{PROGRAM} list --all` has their names; a name selects any");
             return Err(Problem::new(what).hint(hint));
         }
-        matching.sort_by_key(|found| found.purpose);
+        matching.order_by(|found| found.purpose);
         for own in matching.chunk_by(|a, b| a.purpose == b.purpose) {
             let purpose = own[0].purpose;
             // The text of a chapter is about all its lessons.

@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use reports::lang::{self, translate};
 use reports::player::{Chapter, Link, prose};
+use reports::sort::Sort;
 
 use super::addresses::Addresses;
 use crate::cli::glossary::{self, Term, plain};
@@ -15,7 +16,7 @@ pub(super) fn glossary(addresses: &Addresses) -> Chapter {
     let title = translate("Glossary").into_owned();
     let mut chapter = Chapter { name: PAGE.to_owned(), title, ..Chapter::default() };
     let mut terms: Vec<&Term> = glossary::all().collect();
-    terms.sort_by_cached_key(|term| id(term));
+    terms.order_by_cached(|term| id(term));
     for section in terms.chunk_by(|a, b| initial(a) == initial(b)) {
         let letter = initial(section[0]);
         let entries: String = section.iter().map(|term| entry(term, addresses)).collect();

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use reports::sort::Sort;
+
 use super::ORDERED;
 use super::plan::{Change, PROBE_INTERVAL, Plan, Play};
 use crate::conform::micros::Micros;
@@ -177,7 +179,7 @@ impl<'p> Course<'p> {
         let times: Vec<Micros> =
             adverts.map(|seen| seen.at).filter(|at| *at < Micros::ZERO).collect();
         let mut gaps: Vec<Micros> = times.windows(2).map(|pair| pair[1] - pair[0]).collect();
-        gaps.sort_unstable();
+        gaps.order();
         gaps.get(gaps.len() / 2).copied()
     }
 

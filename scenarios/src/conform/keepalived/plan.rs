@@ -4,6 +4,7 @@ use std::net::Ipv4Addr;
 
 use partitura::document::{Complaint, Path, Problem};
 use partitura::run::{Prepared, Timetable};
+use reports::sort::Sort;
 use serde_json::{Value, json};
 use sim_engine::{Duration, NodeId, Operation, PlannedOperation, Rng};
 
@@ -71,7 +72,7 @@ impl<'r> Plan<'r> {
     pub(super) fn of(recording: &'r Recording) -> Result<Self, Complaint> {
         let file = &recording.file;
         let mut nodes: Vec<_> = file.nodes.iter().collect();
-        nodes.sort_by_key(|node| node.id.as_str().and_then(|id| id.parse::<Ipv4Addr>().ok()));
+        nodes.order_by(|node| node.id.as_str().and_then(|id| id.parse::<Ipv4Addr>().ok()));
         let events = file.events.iter().map(|event| event.at);
         let times = events.chain(file.faults.iter().map(|action| action.at));
         let mut plan = Self {
@@ -89,7 +90,7 @@ impl<'r> Plan<'r> {
         for (index, action) in file.faults.iter().enumerate() {
             plan.add(action, &Path::root().key("faults").index(index))?;
         }
-        plan.steps.sort_by_key(|step| step.at);
+        plan.steps.order_by(|step| step.at);
         Ok(plan)
     }
 

@@ -2,6 +2,7 @@
 
 use partitura::document::{Complaint, Path};
 use protocols::zab::Zxid;
+use reports::sort::Sort;
 use serde_json::json;
 
 use super::plan::{Plan, When};
@@ -38,7 +39,7 @@ impl Plan<'_> {
             }
         }
         self.add_start_phases();
-        self.actions.sort_by_key(|(at, _)| *at);
+        self.actions.order_by(|(at, _)| *at);
         self.add_probe();
         Ok(())
     }

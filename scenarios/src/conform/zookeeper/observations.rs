@@ -1,6 +1,7 @@
 //! What is compared beside the order of events: synchronizations, sessions and replies.
 
 use protocols::zab::Zxid;
+use reports::sort::Sort;
 
 use super::actions::PROBE;
 use super::calls::{CONNECTION, Line, WATCHES, reported};
@@ -174,7 +175,7 @@ fn changes(line: &Line, mut results: Results) -> Results {
         // The order of the events of one kind is that of a hash table.
         let kind = |it: &(Micros, String)| it.1.split(' ').next().map(str::to_owned);
         for group in results.chunk_by_mut(|one, other| kind(one) == kind(other)) {
-            group.sort_by(|one, other| one.1.cmp(&other.1));
+            group.order_by_cached(|(_, text)| text.clone());
         }
         return results;
     }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use reports::sort::Sort;
+
 use super::calls::LOCK;
 use super::clients::path_in;
 use super::plan::{Plan, SERVING, When};
@@ -20,7 +22,7 @@ impl Plan<'_> {
     /// The paths in commands, and whether their first use shows that they existed.
     fn used_paths(&self) -> BTreeMap<String, bool> {
         let mut commands: Vec<_> = self.commands.iter().collect();
-        commands.sort_by_key(|(at, ..)| *at);
+        commands.order_by(|(at, ..)| *at);
         let mut paths = BTreeMap::new();
         for (_, _, command) in commands {
             let Some(path) = path_in(command) else { continue };

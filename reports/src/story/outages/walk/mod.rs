@@ -3,10 +3,11 @@
 mod attempts;
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use sim_engine::{
-    Duration, EventId, EventKind, Instant, NodeId, NodePart, Outage, TraceEvent, Wait, WaitKind,
+    Duration, EventId, EventKind, Instant, NodeId, NodePart, Outage, TraceEvent, VecMap, Wait,
+    WaitKind,
 };
 
 use self::attempts::Repeats;
@@ -43,8 +44,8 @@ struct Leg {
     /// The latest one first.
     hops: Vec<Hop>,
     /// When the way was at each of their nodes for the last time.
-    last_visits: BTreeMap<NodeId, Instant>,
-    repeats: BTreeMap<(NodeId, &'static str), Repeats>,
+    last_visits: VecMap<NodeId, Instant>,
+    repeats: VecMap<(NodeId, &'static str), Repeats>,
     /// It follows what the client was doing, instead of the causes of its success.
     is_guess: bool,
 }

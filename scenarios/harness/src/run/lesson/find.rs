@@ -1,10 +1,8 @@
 //! Finds the decisive events in a trace, and fills in their captions.
 
-use std::collections::BTreeMap;
-
 use sim_engine::{
     Detail, Duration, Ending, EventId, EventKind, FactView, Instant, Meaning, NodeId, Trace,
-    TraceEvent,
+    TraceEvent, VecMap,
 };
 
 use super::{Entry, Wanted, values};
@@ -43,7 +41,7 @@ pub(super) fn all<'e>(entries: &'e [Entry], trace: &Trace) -> Result<Found<'e>, 
     let mut marked: Vec<Marked> = Vec::new();
     let mut last_events = Vec::new();
     let mut now = Instant::ZERO;
-    let mut times: BTreeMap<usize, Instant> = BTreeMap::new();
+    let mut times: VecMap<usize, Instant> = VecMap::new();
     for entry in entries {
         let previous = now;
         now = now.max(entry.not_before);
