@@ -8,6 +8,7 @@ mod admission;
 
 use std::collections::BTreeSet;
 
+use reports::sort::Sort;
 use serde_json::{Value, json};
 
 pub(crate) use self::admission::{Access, Bind, Login, Secret, User};
@@ -97,7 +98,7 @@ pub(crate) fn barriers(system: &System) -> Vec<Barrier> {
     barriers.retain(|barrier| {
         staged.insert((barrier.from.clone(), barrier.to.clone(), barrier.purpose))
     });
-    barriers.sort_by_key(|barrier| !barrier.is_present);
+    barriers.order_by(|barrier| !barrier.is_present);
     barriers
 }
 

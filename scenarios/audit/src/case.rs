@@ -8,6 +8,7 @@ use super::access::{Barrier, Purpose};
 use super::deployment::{Address, Kind, Process, Role, Settings, System};
 use super::failure::{self, Failure, Fault, Order};
 use super::names::ShortNames;
+use super::running::Obstacle;
 
 /// The longest name of a node in a scenario.
 const NAME_MAX: usize = 24;
@@ -32,6 +33,10 @@ pub(super) struct Node<'d> {
     /// The position of its master.
     pub(super) master: Option<usize>,
     pub(super) fails: Fails,
+    /// The replica with an [`Obstacle`] because of which the model must not promote it.
+    pub(super) barred_by: Option<&'d Process>,
+    /// Those of the process, with that bar.
+    pub(super) settings: Settings,
 }
 
 /// The faults of a failure that apply to a process. Simultaneous ones count as the first.
@@ -107,7 +112,7 @@ impl Tree {
             is_up: !process.is_down,
             fails: fails(process, failure),
             has_slots: !process.slots().is_empty(),
-            settings: process.settings.clone(),
+            settings: settings(process, system, failure),
             replicas,
         };
         (tree, std::iter::once(process).chain(members).collect())
@@ -140,6 +145,28 @@ fn fails(process: &Process, failure: &Failure) -> Fails {
     }
 }
 
+/// An unfit replica bars a process only if it is up at the last failover that the process can win.
+fn barred_by<'d>(process: &Process, system: &'d System, failure: &Failure) -> Option<&'d Process> {
+    let fails_later = fails(process, failure).second;
+    let returns = failure.order() == Some(Order::AfterReturn);
+    Obstacle::rival_of(process, system, |replica| {
+        let Fails { first, second } = fails(replica, failure);
+        if fails_later { !first } else { !second && (returns || !first) }
+    })
+}
+
+/// The model has no ACL or memory, so a setting prevents a failover that could end without writes.
+fn settings(process: &Process, system: &System, failure: &Failure) -> Settings {
+    let mut settings = process.settings.clone();
+    if barred_by(process, system, failure).is_some() {
+        let is_cluster = system.kind == Kind::Cluster;
+        let (option, value) =
+            if is_cluster { (Obstacle::CLUSTER_OPTION, "yes") } else { ("replica-priority", "0") };
+        settings.insert(option, value.to_owned());
+    }
+    settings
+}
+
 impl<'d> Case<'d> {
     pub(super) fn new(system: &'d System, barriers: &[Barrier], failure: &'d Failure) -> Self {
         let roots = system.processes.iter().filter(|process| process.master().is_none());
@@ -155,6 +182,8 @@ impl<'d> Case<'d> {
             name: unused_name(&process.address, system, &labels, &mut names),
             master: processes.iter().position(|other| Some(&other.address) == process.master()),
             fails: fails(process, failure),
+            barred_by: barred_by(process, system, failure),
+            settings: settings(process, system, failure),
         };
         let nodes = processes.iter().map(node).collect();
         let slots: usize =

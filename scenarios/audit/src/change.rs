@@ -235,11 +235,6 @@ fn set_role(system: &mut System, address: Address, role: Role) -> Result<bool, S
     });
     let settings = peer.map_or_else(Settings::new, |peer| peer.settings.clone());
     let rejects_promotion = peer.is_some_and(|peer| peer.rejects_promotion);
-    let obstacle = peer.and_then(|peer| peer.obstacle);
-    system.processes.push(Process {
-        rejects_promotion,
-        obstacle,
-        ..Process::new(address, role, settings)
-    });
+    system.processes.push(Process { rejects_promotion, ..Process::new(address, role, settings) });
     Ok(true)
 }

@@ -60,10 +60,8 @@ pub(super) fn add_defaults(system: &mut System) {
         for (option, value) in assumed.chain(of_version.iter().copied()) {
             process.settings.entry(option).or_insert_with(|| value.to_owned());
         }
-        // The model has no renamed commands, ACL or memory, and no other priority would help.
-        if process.obstacle.is_some() && kind == Kind::Cluster {
-            process.settings.insert(crate::running::Obstacle::CLUSTER_OPTION, "yes".to_owned());
-        } else if process.rejects_promotion || process.obstacle.is_some() {
+        // The model has no renamed commands, and no other priority would help.
+        if process.rejects_promotion {
             process.settings.insert("replica-priority", "0".to_owned());
         }
     }

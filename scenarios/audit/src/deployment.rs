@@ -117,10 +117,8 @@ pub(crate) struct Process {
     pub(crate) is_down: bool,
     /// Whether it has renamed a command with which Sentinels would promote it.
     pub(crate) rejects_promotion: bool,
-    /// Why a failover of its running group can end without a master that takes writes.
+    /// Why this running replica would take no writes as a master.
     pub(crate) obstacle: Option<Obstacle>,
-    /// False if that obstacle is one of another replica.
-    pub(crate) has_own_obstacle: bool,
     pub(crate) access: Access,
     pub(crate) gaps: Gaps,
 }
@@ -212,7 +210,6 @@ impl Process {
             is_down: false,
             rejects_promotion: false,
             obstacle: None,
-            has_own_obstacle: false,
             access,
             gaps,
         }

@@ -37,6 +37,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use indicatif::ProgressBar;
 use partitura::sweep::Workers;
 use partitura::{Problem, Registry};
+use reports::sort::Sort;
 
 use access::{Barrier, Purpose};
 use advice::Plan;
@@ -161,7 +162,7 @@ impl Audit {
         }
         // The studies from here on only try changes, and no finding refers to them.
         let of_findings = studies.all.len();
-        findings.sort_by_key(Finding::rank);
+        findings.order_by(Finding::rank);
         let already_stopped = already_stopped(&findings, &setup, &mut studies)?;
         blame_barriers(&mut findings, &setup, &mut studies)?;
         let stops_before_redis_7 = setup.deployment.conditions.contains(&Condition::SinceRedis7)
@@ -383,7 +384,7 @@ fn rows(case: &Case<'_>, study: &Study, reasons: &Reasons) -> Vec<Row> {
         barrier: None,
     });
     let mut rows: Vec<Row> = rows.collect();
-    rows.sort_by_key(|row| {
+    rows.order_by(|row| {
         let (stops, loss, outage) = row.summary.severity();
         Reverse((stops, loss, row.summary.writes, row.is_direct, outage))
     });

@@ -1,7 +1,9 @@
 //! Short forms of long host names, which keep the part in which the names differ.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
+
+use sim_engine::VecMap;
 
 const SEPARATORS: [char; 3] = ['.', '-', '_'];
 
@@ -13,7 +15,7 @@ const RULES: [Rule; 5] = [first_labels, without_shared_start, without_shared_end
 
 /// The short forms of those hosts of a deployment that have one.
 #[derive(Clone, Debug)]
-pub(super) struct ShortNames<'d>(BTreeMap<&'d str, &'d str>);
+pub(super) struct ShortNames<'d>(VecMap<&'d str, &'d str>);
 
 impl<'d> ShortNames<'d> {
     /// Shortens the names with more than `length` characters. All hosts stay distinct.

@@ -140,8 +140,8 @@ fn outage(case: &Case<'_>, writers: &[Writer]) -> Value {
 fn common_settings(case: &Case<'_>) -> Settings {
     let mut common = Settings::new();
     for is_sentinel in [false, true] {
-        let processes = case.nodes.iter().map(|node| node.process);
-        let mut peers = processes.filter(|process| (process.role == Role::Sentinel) == is_sentinel);
+        let mut peers =
+            case.nodes.iter().filter(|node| (node.process.role == Role::Sentinel) == is_sentinel);
         let mut shared = peers.next().map(|first| first.settings.clone()).unwrap_or_default();
         for peer in peers {
             shared.retain(|option, value| peer.settings.get(option) == Some(value));
@@ -152,7 +152,7 @@ fn common_settings(case: &Case<'_>) -> Settings {
 }
 
 fn server(case: &Case<'_>, node: &Node<'_>, common: &Settings) -> Value {
-    let mut own = node.process.settings.clone();
+    let mut own = node.settings.clone();
     own.retain(|option, _| !common.contains_key(option));
     let mut settings = json!(own);
     // In a cluster, the replica of a replica follows the master of that one.

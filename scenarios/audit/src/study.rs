@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use partitura::sweep::Workers;
 use partitura::{Problem, Registry};
+use reports::sort::Sort;
 
 use super::case::{Case, Shape};
 use super::deployment::System;
@@ -177,7 +178,7 @@ impl Study {
         };
         let most = samples.iter().map(harms).max();
         samples.retain(|sample| Some(harms(sample)) == most);
-        samples.sort_by_key(|sample| sample.effects.iter().copied().max());
+        samples.order_by(|sample| sample.effects.iter().copied().max());
         Self { summaries, seeds, typical: samples.swap_remove((samples.len() - 1) / 2) }
     }
 }

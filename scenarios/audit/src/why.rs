@@ -83,12 +83,13 @@ impl Reasons {
         // After a failover, the client has waited for the new master and not for the paused one.
         let holds = |part: &&OutageReason| is_stopped || !is_pause(part);
         let parts: Vec<&OutageReason> = recorded.into_iter().flatten().filter(holds).collect();
+        let unfit = unfit_replica(case);
+        let real_reason = |part: &OutageReason| unfit.clone().filter(|_| is_stand_in(part));
         let clause = |part: &OutageReason| {
+            if let Some(reason) = real_reason(part) {
+                return reason;
+            }
             let setting = if has_own_setting(part) { None } else { part.setting.as_ref() };
-            let is_stand_in = part.option.as_deref() == Some(Obstacle::CLUSTER_OPTION);
-            let mut failing = case.nodes.iter().filter(|node| is_stand_in && node.fails.first);
-            let obstacle = failing.find_map(|node| node.process.obstacle);
-            let setting = obstacle.map(Obstacle::keyword).or_else(|| setting.cloned());
             let setting = setting.map(|setting| format!(" ({setting})")).unwrap_or_default();
             self.clause(part, case) + &setting
         };
@@ -102,6 +103,8 @@ impl Reasons {
         };
         let mut told = parts.clone();
         told.retain(|part| is_endless(part) || part.length.as_millis() >= MILLIS_MIN);
+        let replacement = told.iter().copied().find_map(real_reason);
+        told.retain(|part| real_reason(part).is_none());
         let mut lines: Vec<String> = told.iter().copied().map(line).collect();
         let longest = parts.iter().copied().max_by_key(|part| {
             (is_stopped && part.is_blocked, is_stopped && !part.is_wait, part.length)
@@ -111,6 +114,8 @@ impl Reasons {
             main = obstacles(case, probe, &[]).into_iter().next().or(main);
             lines.extend(obstacles(case, probe, &told));
         }
+        let untold = replacement.filter(|reason| !lines.contains(reason));
+        lines.extend(untold);
         let Effect { outages, without_writes, .. } = study.typical.effects[probe];
         if outages > 1 && summary.writes == Writes::Resume {
             lines.push(format!(
@@ -171,6 +176,28 @@ fn has_own_setting(part: &OutageReason) -> bool {
     part.option.as_ref().is_some_and(|option| option.starts_with(OWN_SETTINGS))
 }
 
+fn is_left(node: &Node<'_>) -> bool {
+    !node.process.is_down && !node.fails.first
+}
+
+/// Whether a reason can come from the settings with which the model imitates an [`Obstacle`].
+fn is_stand_in(part: &OutageReason) -> bool {
+    // Only a Sentinel that finds no replica to promote lists them.
+    let mut values = part.caption.iter().flat_map(|(_, caption)| &caption.values);
+    values.any(|(name, detail)| *name == "replicas" && matches!(detail, Detail::Nodes(_)))
+        || matches!(part.option.as_deref(), Some("replica-priority" | Obstacle::CLUSTER_OPTION))
+}
+
+/// Names a replica with an [`Obstacle`] that can replace a failing master.
+fn unfit_replica(case: &Case<'_>) -> Option<String> {
+    let loses_master =
+        |node: &&Node<'_>| node.master.is_some_and(|master| case.nodes[master].fails.ever());
+    let replica = case.nodes.iter().filter(loses_master).find_map(|node| node.barred_by)?;
+    let address = &replica.address;
+    let keyword = replica.obstacle?.keyword();
+    Some(format!("a failover can choose {address}, which would take no writes ({keyword})"))
+}
+
 /// Whether Sentinels lack voters, or votes: the only rule of theirs that no option decides.
 fn lacks_majority(part: &OutageReason) -> bool {
     match &part.caption {
@@ -224,10 +251,9 @@ fn obstacles(case: &Case<'_>, probe: usize, told: &[&OutageReason]) -> Vec<Strin
     }
     let leader = case.probes[probe].leader;
     let master = &case.nodes[leader];
-    let is_left = |node: &&Node<'_>| !node.process.is_down && !node.fails.first;
-    let replicas = case.nodes.iter().filter(|node| node.master == Some(leader)).filter(is_left);
-    let mut replicas: Vec<_> = replicas.map(|node| node.process).collect();
-    if is_left(&master) {
+    let survivors = || case.nodes.iter().filter(|node| is_left(node));
+    let replicas: Vec<_> = survivors().filter(|node| node.master == Some(leader)).collect();
+    if is_left(master) {
         let needed = master.process.number("min-replicas-to-write").unwrap_or(0);
         let is_short = usize::try_from(needed).is_ok_and(|needed| replicas.len() < needed);
         if is_short && !is_told("min-replicas-to-write") {
@@ -239,10 +265,10 @@ fn obstacles(case: &Case<'_>, probe: usize, told: &[&OutageReason]) -> Vec<Strin
     } else if case.system.kind == Kind::Sentinel {
         let sentinels = case.nodes.iter().filter(|node| node.process.role == Role::Sentinel);
         let all = sentinels.clone().count();
-        let left = sentinels.filter(is_left).count();
+        let left = sentinels.filter(|node| is_left(node)).count();
         let majority = all / 2 + 1;
-        let quorums = case.nodes.iter().filter(is_left);
-        let quorum = quorums.filter_map(|node| node.process.number("quorum")).min().unwrap_or(0);
+        let quorums = survivors().filter_map(|node| node.process.number("quorum"));
+        let quorum = quorums.min().unwrap_or(0);
         if usize::try_from(quorum).is_ok_and(|quorum| left < quorum) {
             let subject = if left == 1 { "Sentinel is" } else { "Sentinels are" };
             lines.push(format!("{left} {subject} left, and the quorum is {quorum}"));
@@ -252,19 +278,16 @@ fn obstacles(case: &Case<'_>, probe: usize, told: &[&OutageReason]) -> Vec<Strin
                 "a failover needs a majority of all Sentinels ({majority} of {all}), and has {left}"
             ));
         }
-        let is_barred =
-            replicas.iter().all(|replica| replica.number("replica-priority") == Some(0));
+        let is_barred = replicas.iter().all(|node| {
+            node.barred_by.is_some() || node.process.number("replica-priority") == Some(0)
+        });
         if is_barred && !replicas.is_empty() && !is_told("replica-priority") {
-            if replicas.iter().any(|replica| replica.has_own_obstacle) {
-                replicas.retain(|replica| replica.has_own_obstacle);
-            }
-            let has_renamed = replicas.iter().any(|replica| replica.rejects_promotion);
+            let has_renamed = replicas.iter().any(|node| node.process.rejects_promotion);
             let setting = if has_renamed { "rename-command" } else { "replica-priority 0" };
-            let obstacle = replicas.iter().find_map(|replica| replica.obstacle);
-            let setting = obstacle.map_or(setting.to_owned(), Obstacle::keyword);
             let names: Vec<_> =
-                replicas.iter().map(|replica| replica.address.to_string()).collect();
-            lines.push(format!("{} cannot be promoted ({setting})", some_of(&names, 3)));
+                replicas.iter().map(|node| node.process.address.to_string()).collect();
+            let barred = format!("{} cannot be promoted ({setting})", some_of(&names, 3));
+            lines.push(unfit_replica(case).unwrap_or(barred));
         }
     }
     lines

@@ -130,6 +130,7 @@ fn parse(arguments: Vec<OsString>, called: &'static str) -> Result<Arguments, cl
     let matches = parsed.map_err(|error| {
         let subcommand = first.as_deref().and_then(|word| command.find_subcommand(word));
         unexpected_word(first.as_deref(), &error)
+            .or_else(|| joined_words(&error).filter(|_| first.as_deref() == Some("audit")))
             .or_else(|| guesses::flag_for_field(subcommand.unwrap_or(&command), &error))
             .unwrap_or(error)
     })?;
@@ -172,6 +173,17 @@ fn unexpected_word(first: Option<&str>, error: &clap::Error) -> Option<clap::Err
         (_, _) => return None,
     };
     Some(clap::Error::raw(ErrorKind::InvalidSubcommand, text))
+}
+
+/// A message that does not quote an argument such as `'--host db1 -a PASSWORD'`.
+fn joined_words(error: &clap::Error) -> Option<clap::Error> {
+    let has_several = if error.kind() == ErrorKind::UnknownArgument {
+        error.get(ContextKind::InvalidArg)?.to_string().contains(char::is_whitespace)
+    } else {
+        error.get(ContextKind::InvalidValue)?.to_string().contains(" -")
+    };
+    let text = "an argument contains an option and further words\nhint: remove its quotes\n";
+    has_several.then(|| clap::Error::raw(ErrorKind::UnknownArgument, text))
 }
 
 /// The names of all commands.

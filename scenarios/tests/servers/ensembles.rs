@@ -97,7 +97,7 @@ fn zookeeper_survives_one_loss_and_not_a_second() {
     }
     for (host, id) in HOSTS.iter().zip(1..) {
         // By default, `conf` is refused.
-        let words = if id == 2 { "srvr,conf" } else { "srvr" };
+        let words = if id == 2 { "srvr,mntr,conf" } else { "srvr,mntr" };
         let file = format!(
             "tickTime=1000\ninitLimit=20\nsyncLimit=4\ndataDir={host}\nclientPort={port}\n\
              clientPortAddress={host}\nadmin.enableServer=false\n\
@@ -131,8 +131,9 @@ fn zookeeper_survives_one_loss_and_not_a_second() {
         after.verdict().starts_with("✕ writes to ensemble stop") && after.stops_without(&second)
     );
 
+    // The leader counts only one follower.
     let silent = std::net::TcpListener::bind(&third).unwrap();
-    assert!(lab.audit_as_is(&address).verdict().starts_with("? undecided"));
+    assert!(lab.audit(&address).verdict().starts_with("✕ writes to ensemble stop"));
     drop(silent);
 
     lab.kill(HOSTS[1]);

@@ -160,12 +160,62 @@ fn a_learner_that_serves_no_login_does_not_end_the_audit() {
     assert_eq!(Lab::new("learner").audit_as_is(&address).processes().len(), 2);
 }
 
+/// A ZooKeeper with the id 1, which lists itself and the others.
+fn mock_zookeeper(mode: &'static str, mntr: &'static str, others: &[&str]) -> String {
+    let own = format!("tickTime=2000\nserverId=1\nserver.1=127.0.0.1:1:2;{}", free_port());
+    let mut conf = vec![own];
+    for (address, id) in others.iter().zip(2_u8..) {
+        conf.push(format!("server.{id}=127.0.0.1:1:2;{address}"));
+    }
+    let shows_conf = !others.is_empty();
+    mock(move |request| match request.trim() {
+        "srvr" => format!("Zookeeper version: 3.8.0\nMode: {mode}\n"),
+        "conf" if shows_conf => conf.join("\n"),
+        "mntr" => mntr.to_owned(),
+        _ => String::new(),
+    })
+}
+
+#[test]
+fn the_others_tell_whether_a_zookeeper_without_an_answer_is_up() {
+    let lab = Lab::new("silent-voter");
+    let follower = mock_zookeeper("follower", "", &[]);
+    let refusing = format!("127.0.0.1:{}", free_port());
+    let closing = mock(|_| String::new());
+    for (mode, mntr, second, third, expected) in [
+        ("leader", "zk_synced_followers\t2", &follower, &refusing, "up"),
+        ("leader", "zk_synced_followers\t2", &follower, &closing, "up"),
+        ("leader", "zk_synced_followers\t1", &follower, &refusing, "down"),
+        ("leader", "zk_synced_followers\t1", &closing, &refusing, "disputed"),
+        ("leader", "mntr is not in the whitelist", &follower, &refusing, "disputed"),
+        ("follower", "", &follower, &refusing, "up"),
+    ] {
+        let first = mock_zookeeper(mode, mntr, &[second.as_str(), third.as_str()]);
+        lab.audit_as_is(&format!("zookeeper://{first} --save saved.json"));
+        let saved: serde_json::Value = lab.read("saved.json").parse().unwrap();
+        assert_eq!(saved["systems"][0]["members"][2]["state"], expected, "{mode}: {mntr}");
+    }
+}
+
+#[test]
+fn a_saved_file_omits_later_fields_that_have_their_default() {
+    let lab = Lab::new("later-fields");
+    lab.audit_as_is(&format!("etcd://{} --save saved.json", mock_leader(&[])));
+    let saved = lab.read("saved.json");
+    for key in ["aliases", "needs_replicas", "shows_sentinel_rights", "obstacle"] {
+        assert!(!saved.contains(key), "{saved}");
+    }
+}
+
 #[test]
 fn a_mistyped_address_is_not_repeated() {
     let lab = Lab::new("mistyped");
     for address in [
         "db:6379".to_owned(),
         format!("db:6379,password={SECRET}"),
+        format!("redis://db:6379@{SECRET}"),
+        format!("db,{SECRET}"),
+        format!(". db,{SECRET}"),
         format!("{SECRET}@db/0"),
         format!("redis://db?password=a@{SECRET}"),
         format!("redis://db:6379;password=a@{SECRET}"),

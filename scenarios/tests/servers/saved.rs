@@ -123,9 +123,23 @@ fn a_full_replica_stops_writes_unless_another_one_is_preferred() {
     let mut file = redis(3, 3);
     members(&mut file)[1]["obstacle"] = json!("memory");
     let results = check(&lab, &file, "", "✕ writes to m stop").0["results"].to_string();
-    assert!(results.contains("\"db2:6379 cannot be promoted (maxmemory)"), "{results}");
+    let reason = "a failover can choose db2:6379, which would take no writes (maxmemory)";
+    assert!(results.contains(reason), "{results}");
+    assert!(!results.contains("qualifies") && !results.contains("replica-priority"), "{results}");
     members(&mut file)[2]["settings"] = json!({"replica-priority": "1"});
     check(&lab, &file, "", PASSED);
+}
+
+#[test]
+fn a_full_replica_matters_only_if_it_outlives_its_master() {
+    let lab = Lab::new("full-and-lost");
+    let mut file = redis(5, 3);
+    members(&mut file)[3]["obstacle"] = json!("memory");
+    check(&lab, &file, "--set db1/host=a --set db4/host=a", PASSED);
+    check(&lab, &file, "--set db4:6379/state=down", PASSED);
+    // A preferred replica is no help if it is lost with the master.
+    members(&mut file)[4]["settings"] = json!({"replica-priority": "1"});
+    check(&lab, &file, "--set db1/host=a --set db5/host=a", "✕ writes to m stop if host a");
 }
 
 #[test]

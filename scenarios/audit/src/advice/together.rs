@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use partitura::Problem;
+use reports::sort::Sort;
 
 use super::Advice;
 use crate::effect::Writes;
@@ -96,7 +97,7 @@ fn costs(before: &[Finding], after: &[Finding]) -> Vec<String> {
             worse.push((Outage::of(new), clause));
         }
     }
-    worse.sort_by_key(|(outage, _)| Reverse(*outage));
+    worse.order_by(|(outage, _)| Reverse(*outage));
     worse.into_iter().map(|(_, clause)| clause).collect()
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use reports::lang::translate;
+use reports::sort::Sort;
 use serde::Serialize;
 
 use super::counted;
@@ -88,7 +89,7 @@ impl Audit {
                 .flat_map(|system| system.processes.iter().map(move |process| (system, process)));
             let mut own: Vec<(&System, &Process)> =
                 all.filter(|(_, process)| members.contains(&process.address.host)).collect();
-            own.sort_by(|(_, one), (_, other)| one.address.cmp(&other.address));
+            own.order_by_cached(|(_, process)| process.address.clone());
             let residents =
                 own.iter().map(|(system, process)| Resident::of(system, process, &name));
             let processes = residents.collect();

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use partitura::Problem;
+use reports::sort::Sort;
 
 use super::line::Line;
 use super::notes::Notes;
@@ -125,7 +126,7 @@ fn applying<'l, 'a>(
         }
         applying.extend(shared);
     }
-    applying.sort_by_key(|layer| layer.origin);
+    applying.order_by(|layer| layer.origin);
     applying
 }
 

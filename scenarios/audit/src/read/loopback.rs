@@ -1,6 +1,9 @@
 //! Puts the processes on loopback, in all its spellings, on one host.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+
+use reports::sort::Sort;
+use sim_engine::VecMap;
 
 use super::Found;
 use super::address::LOOPBACK;
@@ -26,7 +29,7 @@ pub(super) fn join(systems: &mut [Found<'_>], notes: &mut Notes) {
     let (kept, moving): (Vec<Address>, Vec<Address>) =
         local.into_iter().partition(|address| address.host == LOOPBACK);
     let mut ports: BTreeSet<u16> = kept.iter().map(|address| address.port).collect();
-    let mut moved = BTreeMap::new();
+    let mut moved = VecMap::new();
     for old in moving {
         let mut candidates = (old.port..=u16::MAX).chain(1..old.port);
         let port = candidates.find(|port| !ports.contains(port)).unwrap_or(old.port);
@@ -50,7 +53,7 @@ pub(super) fn join(systems: &mut [Found<'_>], notes: &mut Notes) {
             }
         }
         if system.kind != Kind::ZooKeeper {
-            system.processes.sort_by(|one, other| one.address.cmp(&other.address));
+            system.processes.order_by_cached(|it| it.address.clone());
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Reads the members of etcd, through its JSON gateway.
 
+use reports::sort::Sort;
 use serde_json::{Value, json};
 
 use super::connection::{Connection, Mishap};
@@ -67,7 +68,7 @@ pub(super) fn read(target: &Target) -> Result<Snapshot, Problem> {
     }
     let listed: Option<Vec<Listed>> = entries.iter().map(|it| Listed::of(it, &given)).collect();
     let mut listed = listed.ok_or_else(|| Mishap::Foreign.problem(target))?;
-    listed.sort_by(|one, other| one.address.cmp(&other.address));
+    listed.order_by_cached(|it| it.address.clone());
     let readings = in_parallel(&listed, |member| {
         if list["header"]["member_id"] == member.id.as_str() {
             return Ok(own.clone());
@@ -166,7 +167,9 @@ impl Reading {
     /// The gateway leaves out a field that is 0.
     fn lacks_leader(&self) -> bool {
         if self.status.is_null() {
-            return self.health["reason"] == "RAFT NO LEADER";
+            let of_quorum = ["RAFT NO LEADER", "RANGE ERROR", "QGET ERROR"];
+            let reason = self.failed_check().unwrap_or_default();
+            return of_quorum.iter().any(|prefix| reason.starts_with(prefix));
         }
         self.status["leader"].as_str().is_none_or(|id| id == "0")
     }
@@ -174,7 +177,14 @@ impl Reading {
     /// Its errors are the lack of a leader, and the alarms for a full or corrupted database.
     fn has_errors(&self) -> bool {
         self.status["errors"].as_array().is_some_and(|all| !all.is_empty())
-            || self.health["health"] == "false"
+            || self.failed_check().is_some()
+    }
+
+    /// Why `/health` fails; etcd 3.4 gives no reason. A read that only lacks a login is no failure.
+    fn failed_check(&self) -> Option<&str> {
+        let reason = self.health["reason"].as_str().unwrap_or_default();
+        let fails = self.health["health"] == "false" && !reason.starts_with("RANGE ERROR:auth:");
+        fails.then_some(reason)
     }
 
     fn add_options(&self, member: &mut Member) {
@@ -311,6 +321,26 @@ fn stalled(mishap: Mishap) -> Mishap {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// The reasons are those of `etcdhttp/health.go` in etcd 3.5.30 and 3.6.14.
+    #[test]
+    fn health_shows_alarms_and_the_lack_of_a_quorum() {
+        for (health, reason, has_errors, lacks_leader) in [
+            ("true", "", false, false),
+            ("false", "ALARM NOSPACE", true, false),
+            ("false", "ALARM CORRUPT", true, false),
+            ("false", "RAFT NO LEADER", true, true),
+            ("false", "RANGE ERROR:etcdserver: request timed out", true, true),
+            ("false", "QGET ERROR:etcdserver: request timed out", true, true),
+            ("false", "RANGE ERROR:auth: user name is empty", false, false),
+        ] {
+            let health = json!({ "health": health, "reason": reason });
+            let reading =
+                Reading { version: Vec::new(), status: Value::Null, health, arguments: Vec::new() };
+            assert_eq!(reading.has_errors(), has_errors, "{reason}");
+            assert_eq!(reading.lacks_leader(), lacks_leader, "{reason}");
+        }
+    }
 
     #[test]
     fn flags_have_three_forms() {

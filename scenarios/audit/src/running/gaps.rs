@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use partitura::document::quoted;
 use serde::{Deserialize, Serialize};
+use sim_engine::VecMap;
 
 use super::claims::Claim;
 use crate::deployment::{Address, Condition, Process, Role, Settings, Supports, System};
@@ -118,7 +119,7 @@ pub(crate) fn conditions(systems: &[System]) -> Vec<Condition> {
     let processes = systems
         .iter()
         .flat_map(|system| system.processes.iter().map(move |process| (system, process)));
-    let mut unread: BTreeMap<(Cause, Guess, Supports), Unread<'_>> = BTreeMap::new();
+    let mut unread: VecMap<(Cause, Guess, Supports), Unread<'_>> = VecMap::new();
     let mut disputed = BTreeSet::new();
     for (system, process) in processes {
         let Process { address, gaps, is_down, .. } = process;

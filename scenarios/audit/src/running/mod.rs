@@ -25,6 +25,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use partitura::Problem;
+use sim_engine::VecMap;
 
 use crate::deployment::Address;
 use connection::Mishap;
@@ -46,7 +47,7 @@ impl Target {
             Scheme::ZooKeeper => zookeeper::read(self),
         };
         let mut snapshot =
-            snapshot.map_err(|problem| Problem { origin: Some(self.to_string()), ..problem })?;
+            snapshot.map_err(|problem| Problem { origin: self.origin(), ..problem })?;
         let hosts = Vec::from_iter(snapshot.hosts());
         let ips = in_parallel(&hosts, |host| connection::ips_of(host));
         snapshot.aliases = aliases(&hosts, &ips);
@@ -79,7 +80,7 @@ impl Target {
 
 /// Maps each host to the first one with which it shares an IP address, if that is another one.
 fn aliases(hosts: &[String], ips: &[Vec<IpAddr>]) -> BTreeMap<String, String> {
-    let mut owners: BTreeMap<IpAddr, &String> = BTreeMap::new();
+    let mut owners: VecMap<IpAddr, &String> = VecMap::new();
     let mut aliases = BTreeMap::new();
     for (host, own) in hosts.iter().zip(ips) {
         let main = own.iter().find_map(|ip| owners.get(ip).copied()).unwrap_or(host);

@@ -19,6 +19,23 @@ impl Obstacle {
     /// In the model of a cluster, this option stands in for an obstacle.
     pub(crate) const CLUSTER_OPTION: &str = "cluster-replica-no-failover";
 
+    /// The unfit replica that a failover can choose instead of `process`, or that one itself.
+    pub(crate) fn rival_of<'d>(
+        process: &Process,
+        system: &'d System,
+        is_available: impl Fn(&Process) -> bool,
+    ) -> Option<&'d Process> {
+        let own = priority(system.kind, process)?;
+        // A master can return as a replica of its group.
+        let master = process.master().unwrap_or(&process.address);
+        system.processes.iter().find(|replica| {
+            replica.obstacle.is_some()
+                && replica.master() == Some(master)
+                && priority(system.kind, replica).is_some_and(|other| other <= own)
+                && is_available(replica)
+        })
+    }
+
     /// Stands in the reason of a stop, in the place of a setting.
     pub(crate) fn keyword(self) -> String {
         match self {
@@ -40,40 +57,27 @@ impl Obstacle {
     }
 }
 
-/// Gives the processes the obstacles of their members, and returns a warning for each.
+/// The lowest one wins a failover; `None` is never chosen.
+fn priority(kind: Kind, replica: &Process) -> Option<u64> {
+    let abstains = replica.settings.get(Obstacle::CLUSTER_OPTION).is_some_and(|it| it == "yes");
+    if kind == Kind::Replication || replica.is_down || replica.access.has_broken_link || abstains {
+        return None;
+    }
+    if kind == Kind::Cluster {
+        return Some(1);
+    }
+    Some(replica.number("replica-priority").unwrap_or(100)).filter(|number| *number > 0)
+}
+
+/// Gives the replicas the obstacles of their members, and warns of those that can be chosen.
 pub(super) fn mark(system: &mut System, members: &[Member]) -> Vec<String> {
     let mut warnings = Vec::new();
-    let kind = system.kind;
-    // The lowest one wins; `None` is never chosen.
-    let priority = |replica: &Process| -> Option<u64> {
-        let abstains =
-            replica.settings.get("cluster-replica-no-failover").is_some_and(|it| it == "yes");
-        if kind == Kind::Replication
-            || replica.is_down
-            || replica.access.has_broken_link
-            || abstains
+    for (process, member) in system.processes.iter_mut().zip(members) {
+        process.obstacle = process.master().and(member.obstacle);
+        if let Some(obstacle) = process.obstacle
+            && priority(system.kind, process).is_some()
         {
-            return None;
-        }
-        if kind == Kind::Cluster {
-            return Some(1);
-        }
-        Some(replica.number("replica-priority").unwrap_or(100)).filter(|number| *number > 0)
-    };
-    for (position, member) in members.iter().enumerate() {
-        let replica = &system.processes[position];
-        let Some(obstacle) = member.obstacle else { continue };
-        let Some(master) = replica.master().cloned() else { continue };
-        let Some(own) = priority(replica) else { continue };
-        warnings.push(obstacle.warning(&replica.address));
-        // A failover does not see the obstacle, so only a replica that it prefers is a way out.
-        let is_first_choice = system.replicas_of(&master).filter_map(priority).min() == Some(own);
-        system.processes[position].obstacle = Some(obstacle);
-        system.processes[position].has_own_obstacle = true;
-        for process in &mut system.processes {
-            if is_first_choice && (process.address == master || process.master() == Some(&master)) {
-                process.obstacle.get_or_insert(obstacle);
-            }
+            warnings.push(obstacle.warning(&process.address));
         }
     }
     warnings

@@ -29,7 +29,7 @@ pub struct Snapshot {
     is_in_pod: bool,
     systems: Vec<Group>,
     /// For each further name of an IP address, the host that stands for it.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) aliases: BTreeMap<String, String>,
 }
 
@@ -69,11 +69,12 @@ pub(super) struct Member {
     pub(super) has_renamed_commands: bool,
     pub(super) logins: Option<Logins>,
     /// True if `INFO` shows that its unread `min-replicas-to-write` is above 0.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) needs_replicas: bool,
     /// True if it is known whether its ACL lets the Sentinels promote it.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) shows_sentinel_rights: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) obstacle: Option<Obstacle>,
 }
 
@@ -99,7 +100,7 @@ pub(super) enum State {
     #[default]
     Up,
     Down,
-    /// It does not answer the audit, but another member reports it as up. It counts as down.
+    /// It does not answer the audit, but no other member reports a failure. It counts as down.
     Disputed,
 }
 
@@ -123,7 +124,7 @@ pub(super) struct Account {
     pub(super) is_on: bool,
     pub(super) passwords: Vec<usize>,
     pub(super) has_all_commands: bool,
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) may_replicate: bool,
 }
 

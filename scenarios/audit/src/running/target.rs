@@ -1,12 +1,15 @@
 //! The address of a running server, with the passwords and certificates that it needs.
 
 use std::fmt;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use partitura::Problem;
 use percent_encoding::percent_decode_str;
 
+use super::connection::ips_of;
+use super::in_parallel;
 use super::tls::Tls;
 use crate::deployment::Address;
 use crate::read::{valid_address, valid_host};
@@ -45,6 +48,8 @@ pub struct Target {
     pub(super) scheme: Scheme,
     /// At least one.
     pub(super) addresses: Vec<Address>,
+    /// True if a misplaced password can have been read as one of those addresses.
+    may_hold_password: bool,
     pub(super) login: Option<Login>,
     pub(super) sentinel_login: Option<Login>,
     /// The time for connecting, and for each reply.
@@ -101,7 +106,7 @@ impl Target {
         let mut parts = Path::new(argument).ancestors().take_while(|path| !path.exists());
         let is_mistyped = parts.any(|missing| {
             let name = missing.file_name().unwrap_or_default();
-            name.to_string_lossy().contains([':', '@', '='])
+            name.to_string_lossy().chars().any(|it| it.is_whitespace() || ":@=,;".contains(it))
         });
         argument.contains("://") || is_mistyped
     }
@@ -134,6 +139,10 @@ impl Target {
         if options.any(|(key, _)| key.contains("pass") || key.contains("auth")) {
             return Err(malformed());
         }
+        // In `HOST:6379@PASSWORD`, the password would be sent to a name server.
+        if userinfo.ends_with(&format!(":{}", scheme.port())) && !hosts.contains(':') {
+            return Err(malformed());
+        }
         // The number of a database, or a root of ZooKeeper, does not matter.
         let hosts = hosts.split('/').next().unwrap_or_default();
         let addresses = hosts.split(',').map(|text| address(text, scheme.port()));
@@ -141,6 +150,7 @@ impl Target {
         if addresses.len() > ADDRESSES_MAX {
             return Err(Problem::new(format!("a list can have at most {ADDRESSES_MAX} addresses")));
         }
+        let has_names = addresses.iter().any(|it| it.host.parse::<IpAddr>().is_err());
 
         let mut credentials = credentials.clone();
         credentials.has_tls |= has_tls;
@@ -150,6 +160,7 @@ impl Target {
         Ok(Self {
             scheme,
             addresses,
+            may_hold_password: has_names && rest.contains(['@', ',']),
             login,
             sentinel_login: sentinel_password.map(|password| Login { user: None, password }),
             timeout: TIMEOUT_MIN,
@@ -176,6 +187,27 @@ impl Target {
         }
         self.timeout = timeout;
         Ok(())
+    }
+
+    /// Removes the names that do not resolve from a list, since it can be `HOST,PASSWORD`. Keeps
+    /// those with an unusual port, and all if none resolves.
+    pub fn remove_unknown_hosts(&mut self) {
+        if self.addresses.len() == 1 {
+            return;
+        }
+        let usual_port = self.scheme.port();
+        let known = in_parallel(&self.addresses, |address| {
+            let is_host = address.port != usual_port || !ips_of(&address.host).is_empty();
+            is_host.then(|| address.clone())
+        });
+        if known.iter().any(Option::is_some) {
+            self.addresses = known.into_iter().flatten().collect();
+        }
+    }
+
+    /// The address with which an error begins, unless that could show a password.
+    pub(super) fn origin(&self) -> Option<String> {
+        if self.may_hold_password { None } else { Some(self.to_string()) }
     }
 
     /// A name for its files, such as `redis-10.0.0.1-6379`.
@@ -303,6 +335,33 @@ mod tests {
             assert_eq!(target.to_string(), shown);
             assert_eq!(target.login.unwrap().password, password);
         }
+    }
+
+    #[test]
+    fn an_error_quotes_no_host_that_can_be_a_password() {
+        for rest in ["db:7000@secret", "db@secret", "db -a se@cret", "db@app:1234", "db,secret"] {
+            assert_eq!(target(&format!("redis://{rest}")).unwrap().origin(), None, "{rest}");
+        }
+        for url in ["redis://db", "redis://:secret@192.0.2.1"] {
+            assert!(target(url).unwrap().origin().is_some(), "{url}");
+        }
+    }
+
+    #[test]
+    fn a_missing_file_with_several_words_counts_as_an_address() {
+        for argument in ["db -a secret", "db\tse/cret", "db,secret", "db;secret"] {
+            assert!(Target::is_address(argument), "{argument}");
+            assert!(!target(argument).unwrap_err().to_string().contains("cret"), "{argument}");
+        }
+        assert!(!Target::is_address("missing/redis.conf"));
+    }
+
+    #[test]
+    fn a_list_loses_a_word_that_is_no_host() {
+        // The word is too long for a query to a name server.
+        let mut list = target(&format!("redis://127.0.0.1,{}", "secret".repeat(11))).unwrap();
+        list.remove_unknown_hosts();
+        assert_eq!(list.to_string(), "redis://127.0.0.1:6379");
     }
 
     #[test]

@@ -1,9 +1,12 @@
 //! Reads the members of ZooKeeper: with its four-letter words, and from the node that lists them.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::io::ErrorKind;
+mod silent;
+
+use std::collections::BTreeSet;
 
 use partitura::Problem;
+use reports::sort::Sort;
+use sim_engine::VecMap;
 
 use super::connection::{Connection, Mishap};
 use super::gaps::Cause;
@@ -11,6 +14,7 @@ use super::snapshot::{Duty, Group, Member, Snapshot, State};
 use super::target::Target;
 use super::{MEMBERS_MAX, in_parallel, reported_address, too_many_members, version_number};
 use crate::deployment::{Address, Kind};
+use silent::SilentVoters;
 
 /// Tells whether a given address can be that of a listed member.
 type Fits<'a> = &'a dyn Fn(&Listed, &Address) -> bool;
@@ -46,7 +50,7 @@ struct Listed {
     is_observer: bool,
 }
 
-type Readings = BTreeMap<Address, Result<Reading, Mishap>>;
+type Readings = VecMap<Address, Result<Reading, Mishap>>;
 
 pub(super) fn read(target: &Target) -> Result<Snapshot, Problem> {
     let (given, (own, list)) = target.first_answer(|address| {
@@ -61,12 +65,14 @@ pub(super) fn read(target: &Target) -> Result<Snapshot, Problem> {
         members(&list, &given)?
     };
     let version = own.version.clone();
-    let mut readings = Readings::from([(given.clone(), Ok(own))]);
+    let mut readings = Readings::new();
+    readings.insert(given.clone(), Ok(own));
     add_readings(target, &target.addresses, &mut readings);
     let addresses = addresses(&listed, target, &readings, given.port)?;
     // A given address can be a forwarded port, or that of a service.
     for (member, address) in listed.iter().zip(&addresses) {
-        if let Some(known) = readings.values().flatten().find(|it| it.has_id(&member.id)) {
+        let known = readings.values().flatten().find(|it| it.has_id(&member.id));
+        if let Some(known) = known {
             readings.insert(address.clone(), Ok(known.clone()));
         }
     }
@@ -81,7 +87,8 @@ pub(super) fn read(target: &Target) -> Result<Snapshot, Problem> {
     for (address, list) in addresses.iter().zip(lists) {
         check_voters(&listed, address, &list.unwrap_or_default())?;
     }
-    let group = Group { version, ..group(&listed, &addresses, &readings) };
+    let silent = SilentVoters::of(target, &listed, &addresses, &readings);
+    let group = Group { version, ..group(&listed, &addresses, &readings, silent) };
     Ok(Snapshot::new(vec![group], target.is_in_pod))
 }
 
@@ -136,11 +143,12 @@ fn add_readings(target: &Target, addresses: &[Address], readings: &mut Readings)
     readings.extend(new.into_iter().zip(answers));
 }
 
-fn group(listed: &[Listed], addresses: &[Address], readings: &Readings) -> Group {
-    let voters = listed.iter().zip(addresses).filter(|(member, _)| !member.is_observer);
-    let serving = voters.clone().filter(|(_, address)| readings[address].is_ok()).count();
-    // A server that serves has a quorum, so some of those that do not answer must be up.
-    let are_some_hidden = 2 * serving <= voters.count();
+fn group(
+    listed: &[Listed],
+    addresses: &[Address],
+    readings: &Readings,
+    silent: SilentVoters,
+) -> Group {
     let mut members = Vec::new();
     for (entry, address) in listed.iter().zip(addresses) {
         let role = if entry.is_observer { Duty::Observer } else { Duty::Voter };
@@ -157,11 +165,11 @@ fn group(listed: &[Listed], addresses: &[Address], readings: &Readings) -> Group
             }
             Ok(_) => member.unread = Some(Cause::ConfRefused),
             Err(mishap) => {
-                // No member reports on the others, and silence can be that of a firewall.
-                let is_closed = *mishap == Mishap::Unreachable(ErrorKind::ConnectionRefused);
-                member.set_unread(mishap, are_some_hidden || !is_closed);
+                member.set_unread(mishap, false);
                 if *mishap == NOT_SERVING {
                     member.state = State::Down;
+                } else if !mishap.is_refusal() {
+                    member.state = silent.state_of(entry, mishap);
                 }
             }
         }
@@ -230,7 +238,7 @@ fn members(list: &str, reporter: &Address) -> Result<Vec<Listed>, Problem> {
     if listed.len() > MEMBERS_MAX {
         return Err(too_many_members());
     }
-    listed.sort_by_key(|member| member.id.parse::<u64>().ok());
+    listed.order_by(|member| member.id.parse::<u64>().ok());
     Ok(listed)
 }
 
@@ -261,12 +269,14 @@ fn properties(text: &str) -> impl Iterator<Item = (&str, &str)> {
     text.lines().filter_map(|line| line.trim().split_once('='))
 }
 
+/// The reply to a four-letter word.
+fn ask(target: &Target, address: &Address, word: &str) -> Result<String, Mishap> {
+    let reply = Connection::open(target, address)?.exchange(format!("{word}\n").as_bytes())?;
+    Ok(String::from_utf8_lossy(&reply).into_owned())
+}
+
 fn reading(target: &Target, address: &Address) -> Result<Reading, Mishap> {
-    let word = |word: &str| -> Result<String, Mishap> {
-        let reply = Connection::open(target, address)?.exchange(format!("{word}\n").as_bytes())?;
-        Ok(String::from_utf8_lossy(&reply).into_owned())
-    };
-    let about = word("srvr")?;
+    let about = ask(target, address, "srvr")?;
     let field = |name: &str| about.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);
     if about.contains("not currently serving") || field("Mode:") == Some("read-only") {
         return Err(NOT_SERVING);
@@ -276,7 +286,7 @@ fn reading(target: &Target, address: &Address) -> Result<Reading, Mishap> {
     }
     let version = version_number(field("Zookeeper version:").ok_or(Mishap::Foreign)?);
     let mode = field("Mode:").ok_or(Mishap::Foreign)?.to_owned();
-    let conf = Some(word("conf")?).filter(|conf| conf.contains("tickTime="));
+    let conf = Some(ask(target, address, "conf")?).filter(|conf| conf.contains("tickTime="));
     Ok(Reading { version, mode, conf })
 }
 

@@ -210,9 +210,7 @@ fn target(arguments: &AuditArguments) -> Result<Option<Target>, Problem> {
     let address = match &arguments.paths[..] {
         [only] if Target::is_address(only) => only,
         paths if paths.iter().any(|path| Target::is_address(path)) => {
-            let hint = "the audit finds the other members itself; commas join several addresses";
-            let what = "an address cannot be combined with other arguments";
-            return Err(Problem::new(what).hint(hint.to_owned()));
+            return Err(not_only_files(paths));
         }
         _ if servers.save.is_some() => {
             let hint = "give an address such as `redis://HOST:PORT`".to_owned();
@@ -239,7 +237,20 @@ fn target(arguments: &AuditArguments) -> Result<Option<Target>, Problem> {
     if let Some(timeout) = servers.reply_timeout {
         target.set_timeout(std::time::Duration::from_millis(timeout.as_millis()))?;
     }
+    target.remove_unknown_hosts();
     Ok(Some(target))
+}
+
+/// Quotes no argument, because a mistyped address can contain a password.
+fn not_only_files(paths: &[String]) -> Problem {
+    if paths.iter().any(|path| path.contains("://")) {
+        let hint = "the audit finds the other members itself; commas join several addresses";
+        let what = "an address cannot be combined with other arguments";
+        return Problem::new(what).hint(hint.to_owned());
+    }
+    let number = 1 + paths.iter().take_while(|path| !Target::is_address(path)).count();
+    let hint = "give files, or one address such as `redis://HOST:PORT`".to_owned();
+    Problem::new(format!("path {number} of {}: no such file", paths.len())).hint(hint)
 }
 
 fn save(path: &Path, snapshot: &Snapshot) -> Result<(), Problem> {

@@ -1,9 +1,8 @@
 //! Parses the settings of etcd, and the output of `etcdctl member list`.
 
-use std::collections::BTreeMap;
-
 use partitura::Problem;
 use serde_json::Value;
+use sim_engine::VecMap;
 
 use super::{Member, View};
 use crate::deployment::{Address, Kind, Settings};
@@ -52,7 +51,7 @@ pub(super) fn views<'a>(
 fn configuration<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<View<'a>, Problem> {
     let mut view = View { at: section.start(), service: section.host, ..View::default() };
     let mut settings = Settings::new();
-    let mut urls = BTreeMap::new();
+    let mut urls = VecMap::new();
     for &at in &section.lines {
         let Some((flag, value)) = at.text.split_once('=') else { continue };
         let value = unquoted(value);
@@ -137,7 +136,7 @@ fn check_own_entry(view: &View<'_>, advertised: Option<&Urls<'_>>) -> Result<(),
 /// A member must listen where it advertises. A setting that the files lack is not judged.
 fn check_listeners(
     view: &View<'_>,
-    urls: &BTreeMap<&str, Urls<'_>>,
+    urls: &VecMap<&str, Urls<'_>>,
     listen: &str,
     advertise: &str,
 ) -> Result<(), Problem> {

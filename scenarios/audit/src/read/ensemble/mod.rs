@@ -3,9 +3,9 @@
 mod etcd;
 mod zookeeper;
 
-use std::collections::BTreeMap;
-
 use partitura::Problem;
+use reports::sort::Sort;
+use sim_engine::VecMap;
 
 use super::address::is_wildcard;
 use super::layers::{self, Layer, Origin};
@@ -226,7 +226,7 @@ fn check_names(kind: Kind, views: &[View<'_>]) -> Result<(), Problem> {
     } else {
         "give each server its id of the list, in `myid`, `ZOO_MY_ID` or `ZOO_SERVER_ID`"
     };
-    let mut hosts = BTreeMap::new();
+    let mut hosts = VecMap::new();
     for view in views.iter().filter(|view| view.origin == Origin::File && view.members.len() > 1) {
         let Some((name, host)) = view.name.as_ref().zip(view.own_host()) else { continue };
         if let Some(other) = hosts.insert(name, host).filter(|other| *other != host) {
@@ -312,7 +312,7 @@ fn processes(
     }
     layers::configure(kind, &mut processes, &layers, notes)?;
     if kind == Kind::Etcd {
-        processes.sort_by(|one, other| one.address.cmp(&other.address));
+        processes.order_by_cached(|it| it.address.clone());
     }
     Ok(processes)
 }

@@ -1,6 +1,7 @@
 //! Parses `zoo.cfg`, its dynamic file, `myid`, and the output of `conf`.
 
 use partitura::Problem;
+use reports::sort::Sort;
 
 use super::{Member, View};
 use crate::deployment::{Kind, Settings};
@@ -100,7 +101,7 @@ fn parse<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<View<'a>, Probl
         }
     }
     view.host = section.host.map(str::to_owned).or(view.host.take());
-    view.members.sort_by_key(|member| member.name.parse::<u64>().ok());
+    view.members.order_by(|member| member.name.parse::<u64>().ok());
     if view.name.is_none() {
         let unbound = view.members.iter().filter(|member| address::is_wildcard(&member.peer.host));
         view.name = only(unbound.map(|member| member.name.clone()));

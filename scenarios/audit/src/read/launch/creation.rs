@@ -1,6 +1,7 @@
 //! The cluster that `redis-cli --cluster create` forms.
 
 use partitura::Problem;
+use reports::sort::Sort;
 
 use super::Draft;
 use super::snippet::Snippet;
@@ -62,7 +63,7 @@ impl Creation {
             (earlier, nodes.iter().position(is_beside))
         };
         let mut masters: Vec<usize> = (0..nodes.len()).collect();
-        masters.sort_by_cached_key(|&index| turn(index));
+        masters.order_by_cached(|&index| turn(index));
         let mut spare = masters.split_off(nodes.len() / (self.replicas + 1));
         if !spare.is_empty() {
             spare.rotate_left(1);

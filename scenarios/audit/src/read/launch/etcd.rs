@@ -1,6 +1,7 @@
 //! Turns the flags, the variables and the file of etcd into lines `flag=value`.
 
 use partitura::Problem;
+use reports::sort::Sort;
 
 use super::Draft;
 use super::images::Image;
@@ -119,7 +120,7 @@ pub(super) fn of_yaml(document: &Node) -> Draft {
         value.at.with(format!("{name}={}", if is_collection { "{{}}" } else { &value.at.text }))
     };
     let mut lines: Vec<Snippet> = document.entries.iter().map(line).collect();
-    lines.sort_by_key(|line| line.number);
+    lines.order_by(|line| line.number);
     Draft::new(Format::EtcdConf, &document.at.path, lines)
 }
 

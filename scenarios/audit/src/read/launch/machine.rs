@@ -1,9 +1,10 @@
 //! A container or a server: its variables, its files, and what was started on it.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use partitura::Problem;
+use reports::sort::Sort;
+use sim_engine::VecMap;
 
 use super::Draft;
 use super::creation::Creation;
@@ -32,7 +33,7 @@ pub(super) struct Machine<'s, 'a> {
     /// The working directory.
     pub(super) folder: PathBuf,
     mounts: Vec<Mount>,
-    written: BTreeMap<PathBuf, Vec<Snippet>>,
+    written: VecMap<PathBuf, Vec<Snippet>>,
     /// The number of scripts and wrappers around the current command.
     pub(super) depth: usize,
     /// Whether the current command may not run, because of a condition that no file decides.
@@ -55,7 +56,7 @@ impl<'s, 'a> Machine<'s, 'a> {
             variables: Variables::default(),
             folder: PathBuf::from("/data"),
             mounts: Vec::new(),
-            written: BTreeMap::new(),
+            written: VecMap::new(),
             depth: 0,
             is_unsure: false,
             shell: Shell::default(),
@@ -81,7 +82,7 @@ impl<'s, 'a> Machine<'s, 'a> {
     fn covering<'m>(mounts: &'m [Mount], place: &Path) -> Vec<&'m Mount> {
         let mut covering: Vec<&Mount> =
             mounts.iter().filter(|mount| place.starts_with(&mount.target)).collect();
-        covering.sort_by_key(|mount| mount.target.as_os_str().len());
+        covering.order_by(|mount| mount.target.as_os_str().len());
         covering.reverse();
         covering
     }

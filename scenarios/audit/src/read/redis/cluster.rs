@@ -1,9 +1,9 @@
 //! Builds clusters from the tables of their nodes.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
 use partitura::Problem;
+use sim_engine::VecMap;
 
 use super::nodes::{Node, SLOTS, Table};
 use super::source::Source;
@@ -140,8 +140,8 @@ fn processes(
     views: &[View<'_, '_>],
     notes: &mut Notes,
 ) -> Result<Vec<Process>, Problem> {
-    let mut by_id: BTreeMap<&str, Address> = BTreeMap::new();
-    let mut lines = BTreeMap::new();
+    let mut by_id: VecMap<&str, Address> = VecMap::new();
+    let mut lines = VecMap::new();
     for (&id, node) in &table.nodes {
         let own_view = views.iter().find(|view| view.source.id == Some(id));
         let port = if node.port == 0 { SERVER_PORT } else { node.port };

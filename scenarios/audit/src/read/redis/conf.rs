@@ -1,6 +1,7 @@
 //! Parses `redis.conf` and `sentinel.conf`, and the same directives in `CONFIG GET`.
 
 use partitura::Problem;
+use reports::sort::Sort;
 
 use super::source::{Monitor, Peer, Source, Upstream};
 use super::{SENTINEL_PORT, SERVER_PORT, access};
@@ -80,7 +81,7 @@ pub(super) fn parse<'a>(section: &Section<'a>, notes: &mut Notes) -> Result<Sour
     }
     source.port = Some(SENTINEL_PORT);
     // Since Redis 6.2, `monitor` can follow the other directives of its master.
-    of_sentinel.sort_by_key(|directive| directive.name != "monitor");
+    of_sentinel.order_by(|directive| directive.name != "monitor");
     for directive in &of_sentinel {
         read_sentinel(&mut source, directive)?;
         // What a Compose file only implies has the place of `monitor`, and is not reported.

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, is_separator};
 
 use partitura::Problem;
+use reports::sort::Sort;
 
 use super::conf::is_fragment;
 use crate::read::files::Input;
@@ -89,7 +90,7 @@ impl<'a> Files<'a> {
         let inputs = self.inputs.iter();
         let mut named: Vec<&'a Input> =
             inputs.filter(|input| self.fits(pattern, line.path, &input.path)).collect();
-        named.sort_by_cached_key(|input| {
+        named.order_by_cached(|input| {
             let path = &input.path;
             let nearness = (common_suffix(pattern, path), closeness(line.path, path));
             (Reverse(nearness), path.matches(is_separator).count(), path.clone())

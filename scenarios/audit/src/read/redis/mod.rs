@@ -23,6 +23,7 @@ mod words;
 use std::collections::BTreeSet;
 
 use partitura::Problem;
+use reports::sort::Sort;
 
 pub(super) use self::include::follow_includes;
 use self::replication::Links;
@@ -71,7 +72,7 @@ pub(super) fn systems<'a>(
     let taken = addresses(&systems);
     systems.extend(links.systems(&sources, &taken, notes)?);
     for system in &mut systems {
-        system.processes.sort_by(|one, other| one.address.cmp(&other.address));
+        system.processes.order_by_cached(|it| it.address.clone());
     }
     Ok(systems)
 }

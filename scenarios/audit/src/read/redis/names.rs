@@ -1,8 +1,9 @@
 //! Gives each process one address, where the sources name it in several ways.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use partitura::Problem;
+use sim_engine::VecMap;
 
 use super::source::Source;
 use crate::deployment::{Address, Supports};
@@ -12,7 +13,7 @@ use crate::read::only;
 
 pub(super) fn unify(sources: &mut [Source<'_>], notes: &mut Notes) -> Result<(), Problem> {
     let containers: BTreeSet<Address> = sources.iter().filter_map(Source::in_container).collect();
-    let announced: BTreeMap<Address, Address> = sources
+    let announced: VecMap<Address, Address> = sources
         .iter()
         .filter_map(|source| Some((source.announced.clone()?, source.in_container()?)))
         .filter(|(announced, _)| !containers.contains(announced))

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use partitura::Problem;
+use reports::sort::Sort;
 
 use super::source::Source;
 use crate::deployment::Address;
@@ -148,7 +149,7 @@ pub(super) fn slots(
             _ => return Err(at.truncated("slots must be numbers or ranges such as `0-5460`")),
         }
     }
-    ranges.sort_unstable();
+    ranges.order();
     let mut joined: Vec<RangeInclusive<u16>> = Vec::new();
     for (first, last) in ranges {
         match joined.last_mut() {
@@ -199,7 +200,7 @@ pub(super) fn check(table: &Table<'_>) -> Result<(), Problem> {
             ancestor = master;
         }
     }
-    ranges.sort_by_key(|(first, _, _)| *first);
+    ranges.order_by(|(first, _, _)| *first);
     for (&(_, end, earlier), &(start, _, later)) in ranges.iter().zip(ranges.iter().skip(1)) {
         if start <= end {
             return Err(later.contradicts(earlier, &format!("slot {start} has two masters")));

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::is_separator;
 
 use partitura::Problem;
+use reports::sort::Sort;
+use sim_engine::VecMap;
 
 use super::guess;
 use super::source::{Peer, Source};
@@ -20,7 +22,7 @@ pub(super) struct Known {
     pub(super) sentinels: BTreeSet<Address>,
     /// The replicas of each master, outside clusters.
     pub(super) replicas: BTreeMap<Address, BTreeSet<Address>>,
-    ids: BTreeMap<String, Address>,
+    ids: VecMap<String, Address>,
 }
 
 impl Known {
@@ -99,7 +101,7 @@ pub(super) fn attribute(sources: &mut [Source<'_>], notes: &mut Notes) -> Result
     }
     // Masters show where the replicas are, and servers where the Sentinels can be.
     let mut pending = unowned(sources);
-    pending.sort_by_key(|&index| {
+    pending.order_by(|&index| {
         let source = &sources[index];
         (source.is_sentinel, source.master().is_some(), source.origin)
     });
@@ -142,7 +144,7 @@ fn by_content(source: &Source<'_>, _: &[Source<'_>], known: &Known) -> Option<Ad
         .iter()
         .filter_map(|host| Some(Address { host: host.clone(), port: port? }))
         .collect();
-    bound.sort_by_key(|address| is_loopback(&address.host));
+    bound.order_by(|address| is_loopback(&address.host));
     let named = bound.iter().find(|&address| known.like(source).contains(address));
     let by_id = source.id.and_then(|id| known.ids.get(id));
     let certain = if source.table.is_some() { by_id.or(named) } else { named.or(by_id) };

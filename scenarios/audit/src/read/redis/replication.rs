@@ -1,8 +1,10 @@
 //! Which server replicates which, and the systems that have no automatic failover.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use partitura::Problem;
+use reports::sort::Sort;
+use sim_engine::VecMap;
 
 use super::configure_servers;
 use super::source::Source;
@@ -20,7 +22,7 @@ pub(super) struct Link<'a> {
 }
 
 /// The roles that the servers outside clusters have by their own files and outputs.
-pub(super) struct Links<'a>(BTreeMap<Address, Link<'a>>);
+pub(super) struct Links<'a>(VecMap<Address, Link<'a>>);
 
 impl<'a> Links<'a> {
     pub(super) fn of(
@@ -28,10 +30,10 @@ impl<'a> Links<'a> {
         clustered: &BTreeSet<Address>,
         notes: &mut Notes,
     ) -> Result<Self, Problem> {
-        let mut links = Self(BTreeMap::new());
+        let mut links = Self(VecMap::new());
         let mut servers: Vec<&Source<'a>> =
             sources.iter().filter(|source| !source.is_cluster).collect();
-        servers.sort_by_key(|source| source.origin);
+        servers.order_by(|source| source.origin);
         let mut listed = Vec::new();
         for source in servers {
             let Some(upstream) = &source.upstream else { continue };
@@ -114,7 +116,7 @@ impl<'a> Links<'a> {
         taken: &BTreeSet<Address>,
         notes: &mut Notes,
     ) -> Result<Vec<Found<'a>>, Problem> {
-        let mut masters = BTreeMap::new();
+        let mut masters = VecMap::new();
         for (server, link) in &self.0 {
             let master = link.master.as_ref().unwrap_or(server);
             let is_root = self.get(master).is_none_or(|above| above.master.is_none());

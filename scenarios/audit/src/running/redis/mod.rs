@@ -9,9 +9,11 @@ mod survey;
 
 pub(super) use rights::Right;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use partitura::Problem;
+use reports::sort::Sort;
+use sim_engine::VecMap;
 
 use super::connection::Mishap;
 use super::gaps::Cause;
@@ -81,7 +83,7 @@ impl Describer<'_> {
     /// The servers and the Sentinels of a master with this name.
     fn monitored(&mut self, name: &str) -> Result<Group, Problem> {
         let survey = self.survey;
-        let mut views: BTreeMap<Address, &Monitor> = BTreeMap::new();
+        let mut views: VecMap<Address, &Monitor> = VecMap::new();
         for reading in survey.readings() {
             let own = reading.monitors.iter().find(|monitor| monitor.name() == name);
             views.extend(own.map(|monitor| (survey.name(&reading.address), monitor)));
@@ -141,7 +143,7 @@ impl Describer<'_> {
     /// A master, the replicas that Sentinels list, and all others below them.
     fn servers(&mut self, kind: Kind, master: &Address, listed: BTreeSet<Address>) -> Vec<Member> {
         let survey = self.survey;
-        let mut masters: BTreeMap<Address, Address> = BTreeMap::new();
+        let mut masters: VecMap<Address, Address> = VecMap::new();
         let mut pending = vec![master.clone()];
         while let Some(above) = pending.pop() {
             let reported = survey.reading(&above).map(Reading::replicas).unwrap_or_default();
@@ -191,7 +193,7 @@ impl Describer<'_> {
             !node.slots.is_empty()
                 || table.iter().any(|other| other.master.as_ref() == Some(&node.id))
         };
-        let mut addresses: BTreeMap<&str, Address> = BTreeMap::new();
+        let mut addresses: VecMap<&str, Address> = VecMap::new();
         for (node, number) in table.iter().filter(|node| !node.is_joining).zip(1..) {
             // Another node can have taken the address of one that is gone.
             let is_replaced =
@@ -274,7 +276,7 @@ impl Describer<'_> {
 
     /// The oldest version among the members counts.
     fn group(&self, kind: Kind, name: &str, mut members: Vec<Member>) -> Group {
-        members.sort_by_key(|member| crate::read::valid_address(&member.address));
+        members.order_by(|member| crate::read::valid_address(&member.address));
         let version = |reading: &Reading| match reading.field("valkey_version") {
             "" => (version_number(reading.field("redis_version")), "Redis"),
             valkey => (version_number(valkey), "Valkey"),

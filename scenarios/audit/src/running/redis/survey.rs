@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use partitura::Problem;
+use reports::sort::Sort;
+use sim_engine::VecMap;
 
 use super::reading::{Expected, Monitor, Reading, Report};
 use crate::deployment::Address;
@@ -21,11 +23,11 @@ const OUT_OF_REACH: &str =
 /// address, or a port that is forwarded to it.
 pub(super) struct Survey {
     given: Address,
-    answers: BTreeMap<Address, Result<Reading, Mishap>>,
+    answers: VecMap<Address, Result<Reading, Mishap>>,
     /// What the processes say about each address.
     reports: BTreeMap<Address, Vec<Report>>,
     /// The address that stands for each run id.
-    names: BTreeMap<String, Address>,
+    names: VecMap<String, Address>,
 }
 
 impl Survey {
@@ -35,9 +37,9 @@ impl Survey {
             target.first_answer(|address| Reading::of(target, address, expected))?;
         let mut survey = Self {
             given: given.clone(),
-            answers: BTreeMap::new(),
+            answers: VecMap::new(),
             reports: BTreeMap::new(),
-            names: BTreeMap::new(),
+            names: VecMap::new(),
         };
         survey.add(given, Ok(first));
         loop {
@@ -105,8 +107,8 @@ impl Survey {
     /// A process is named as most of the others know it.
     fn choose_names(&mut self) {
         let mut addresses: Vec<&Address> = self.answers.keys().collect();
-        addresses.sort_by_key(|address| self.reports.get(*address).map_or(0, Vec::len));
-        let mut names = BTreeMap::new();
+        addresses.order_by(|address| self.reports.get(*address).map_or(0, Vec::len));
+        let mut names = VecMap::new();
         for address in addresses {
             if let Ok(reading) = self.reading(address) {
                 names.insert(reading.run_id().to_owned(), address.clone());

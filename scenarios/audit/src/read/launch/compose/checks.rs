@@ -1,8 +1,9 @@
 //! Refuses the keys of a service that are not understood, and containers that cannot work together.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use partitura::Problem;
+use sim_engine::VecMap;
 
 use super::network::pieces;
 use super::service::Service;
@@ -94,7 +95,7 @@ impl Service<'_> {
 
 impl Project {
     pub(super) fn check(&self, warnings: &mut BTreeSet<String>) -> Result<(), Problem> {
-        let mut writers = BTreeMap::new();
+        let mut writers = VecMap::new();
         for (index, container) in self.containers.iter().enumerate() {
             // Elsewhere, each machine can have its own copy of a volume.
             let is_local = container.is_on_bridge || container.is_on_host_network;

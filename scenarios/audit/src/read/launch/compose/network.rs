@@ -1,8 +1,9 @@
 //! Gives each container one name, and finds the Compose files that belong together.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use partitura::Problem;
+use sim_engine::VecMap;
 
 use super::{Container, Project, Service, services};
 use crate::deployment::Address;
@@ -340,7 +341,7 @@ pub(in crate::read::launch) fn place(
     foreign.retain(|host| network.name(host).is_none());
     network.machine = only(foreign.iter()).cloned();
 
-    let mut tables = BTreeMap::new();
+    let mut tables = VecMap::new();
     for creation in projects.iter().flat_map(|project| &project.creations) {
         let nodes = creation.nodes.iter().map(|node| network.node(&creation.at, node));
         let nodes: Vec<Address> = nodes.collect::<Result<_, _>>()?;
