@@ -41,13 +41,10 @@ pub(super) fn add_to_stories(scene: &Scene<'_>, story: &Story, rounds: &mut [Rou
     for round in rounds {
         round.score = if is_among(scene, round, &causes) {
             2 * SCORE_MIN
-        } else if round.is_routine {
-            0
-        } else if is_of_client(scene, round) {
+        } else if is_of_client(scene, round) && !round.is_routine {
             SCORE_MIN
         } else {
-            // Too little to be drawn, but a fault prefers it as the message that it loses.
-            1
+            0
         };
     }
 }
