@@ -25,7 +25,7 @@ pub enum Message {
     #[message(epoch = it.term)]
     PreVote(VoteRequest),
     /// The reply.
-    #[message(epoch = it.term, topics = VOTE_REPLIES)]
+    #[message(epoch = it.term, topics = VOTE_REPLIES.and(Topics::OTHER))]
     #[message(label = if it.granted { "pre-vote" } else { "refused" })]
     PreVoteReply(VoteReply),
     /// A leader replicates entries, or sends a heartbeat.

@@ -57,7 +57,7 @@ pub(super) const ALL_REPLIES: Topics = RESULTS.and(PONGS).and(INFOS).and(RECEIPT
 pub enum Message {
     /// A command of a client.
     #[message(label = "{command}", bytes = 64, routine = is_routine(command))]
-    #[message(means = suspicion(command), topics = command_topics(command))]
+    #[message(means = suspicion(command), topics = about(command_topics(command)))]
     Command {
         /// The number of the command on its connection.
         number: u64,
@@ -66,7 +66,7 @@ pub enum Message {
     },
     /// The reply to a command.
     #[message(label = "{reply}", routine = is_routine_reply(reply))]
-    #[message(means = vote(reply), topics = reply_topics(reply))]
+    #[message(means = vote(reply), topics = about(reply_topics(reply)))]
     Reply {
         /// The number of the command.
         number: u64,
@@ -86,7 +86,7 @@ pub enum Message {
     #[message(label = "OK", bytes = 10)]
     Ok,
     /// A replica requests the stream after a position; `None` requests a snapshot.
-    #[message(label = Asked(next), bytes = 74, topics = REPLICATION)]
+    #[message(label = Asked(next), bytes = 74, topics = about(REPLICATION))]
     Psync {
         /// The history, and the offset of the next byte.
         next: Option<Position>,
@@ -104,40 +104,40 @@ pub enum Message {
     TryLater,
     /// A snapshot.
     #[message(label = "RDB", bytes = u32::try_from(it.keyspace.bytes()).unwrap_or(u32::MAX))]
-    #[message(topics = REPLICATION)]
+    #[message(topics = about(REPLICATION))]
     Rdb(Rdb),
     /// A part of the next command of the replication stream.
     #[message(label = "{it} bytes", bytes = *it)]
     Part(u32),
     /// The next command of the replication stream, or its last part.
     #[message(label = "{it}", bytes = last_part(it), routine = matches!(it, Entry::Ping))]
-    #[message(topics = STREAM)]
+    #[message(topics = about(STREAM))]
     Stream(Entry),
     /// Several commands of the replication stream, from the backlog.
     #[message(label = "backlog", bytes = it.iter().map(size).fold(0, u32::saturating_add))]
     Backlog(Vec<Entry>),
     /// A message on the channel `__sentinel__:hello`, for a subscriber.
-    #[message(label = "hello", bytes = 190, topics = RELAYED_HELLOS, routine)]
+    #[message(label = "hello", bytes = 190, topics = about(RELAYED_HELLOS), routine)]
     Hello(Arc<Hello>),
     /// The event `+switch-master` of a Sentinel, for a subscriber.
     #[message(label = "+switch-master", bytes = 120)]
     SwitchMaster(NodeId),
     /// An empty line: the snapshot is not ready yet.
-    #[message(label = "newline", bytes = 1, topics = REPLICATION, routine)]
+    #[message(label = "newline", bytes = 1, topics = about(REPLICATION), routine)]
     Newline,
     /// A replica has executed the stream up to this offset.
     #[message(label = "ACK {it}", bytes = 40, routine)]
-    #[message(means = Meaning::Acknowledgment, topics = REPLICATION)]
+    #[message(means = Meaning::Acknowledgment, topics = about(REPLICATION))]
     Ack(u64),
     /// A ping on the cluster bus.
     #[message(
-        label = it.label("PING"), bytes = it.bytes(), topics = BUS_PINGS,
+        label = it.label("PING"), bytes = it.bytes(), topics = about(BUS_PINGS),
         routine = it.gossip.failing.is_empty()
     )]
     BusPing(Box<Packet>),
     /// The reply to a ping or a `MEET`.
     #[message(
-        label = it.label("PONG"), bytes = it.bytes(), topics = BUS_PONGS,
+        label = it.label("PONG"), bytes = it.bytes(), topics = about(BUS_PONGS),
         routine = it.gossip.failing.is_empty()
     )]
     BusPong(Box<Packet>),
@@ -159,16 +159,17 @@ pub enum Message {
     Fail(NodeId),
     /// A replica requests votes.
     #[message(label = "AUTH_REQUEST", bytes = HEADER_BYTES, epoch = u64::from(it.current_epoch))]
-    #[message(topics = VOTE_REQUESTS)]
+    #[message(topics = about(VOTE_REQUESTS))]
     AuthRequest(Box<Header>),
     /// A vote in this epoch.
-    #[message(label = "AUTH_ACK", bytes = HEADER_BYTES, epoch = u64::from(*it), topics = VOTES)]
+    #[message(label = "AUTH_ACK", bytes = HEADER_BYTES, epoch = u64::from(*it))]
+    #[message(topics = about(VOTES))]
     AuthAck(u32),
     /// A newer claim than that of the receiver.
     #[message(label = "UPDATE", bytes = HEADER_BYTES + 2096, epoch = u64::from(it.epoch))]
     Update(Claim),
     /// A replica begins a manual failover.
-    #[message(label = "MFSTART", bytes = HEADER_BYTES, topics = REPLICATION)]
+    #[message(label = "MFSTART", bytes = HEADER_BYTES, topics = about(REPLICATION))]
     MfStart,
     /// The server cannot synchronize replicas while it loads its data.
     #[message(label = "LOADING")]
@@ -198,6 +199,11 @@ fn suspicion(command: &Command) -> Option<Meaning> {
         return None;
     };
     Some(Meaning::Suspects { peer: *master })
+}
+
+/// The topics are private, so the invariants of other crates read all messages as `OTHER`.
+const fn about(topics: Topics) -> Topics {
+    topics.and(Topics::OTHER)
 }
 
 const fn command_topics(command: &Command) -> Topics {

@@ -63,7 +63,7 @@ fn group(program: &Command, heading: &str, names: &[&str]) -> String {
     let mut out = format!("{style}{heading}:{style:#}\n");
     for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
         let name = command.get_name();
-        let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+        let about = command.get_about().map(|text| text.ansi().to_string()).unwrap_or_default();
         let _infallible = writeln!(out, "  {literal}{name:width$}{literal:#}  {about}");
     }
     out + "\n"

@@ -117,7 +117,7 @@ fn with_help_as_flag(mut arguments: Vec<OsString>) -> Vec<OsString> {
 fn parse(arguments: Vec<OsString>, called: &'static str) -> Result<Arguments, clap::Error> {
     let with_name = |command: clap::Command| match command.get_after_help() {
         Some(text) => {
-            let text = program::fill_name(&text.to_string());
+            let text = program::fill_name(&text.ansi().to_string());
             command.after_help(text)
         }
         None => command,

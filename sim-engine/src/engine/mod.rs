@@ -233,7 +233,7 @@ impl<N: Node> Simulation<N> {
             mail: Mail::new(),
             hosts,
             rng,
-            history: History { operations: Vec::new(), initial },
+            history: History { operations: Vec::with_capacity(spec.operations.len()), initial },
             sink: Sink::new(spec.recording),
             digest: DigestHasher::default(),
             last_id: 0,

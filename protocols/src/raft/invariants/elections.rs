@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{EventId, Evidence, Invariant, Look, Meaning, NodeId, Reads, VecMap, Violation};
+use sim_engine::{EventId, Evidence, Invariant, Look, Meaning, NodeId, Reads, Violation};
 
 use crate::raft::config::{Profile, RaftConfig};
 use crate::raft::facts::{Fact, LogEnd, VoteDecision};
@@ -74,7 +74,7 @@ impl Invariant<RaftNode> for VoteUniqueness {
 pub(super) struct VoteGranting {
     /// The term of the only vote request so far, by candidate and voter; `None` after several
     /// requests, as delayed and duplicate messages make it unclear which one a reply belongs to.
-    requested: VecMap<(NodeId, NodeId), Option<u64>>,
+    requested: BTreeMap<(NodeId, NodeId), Option<u64>>,
     exercised: u64,
 }
 
@@ -104,8 +104,8 @@ impl Invariant<RaftNode> for VoteGranting {
     fn look(&mut self, look: &Look<'_, RaftNode>) -> Result<(), Violation> {
         for (_, to, message) in look.sent() {
             if let Message::RequestVote(request) = message {
-                let is_first = !self.requested.contains_key(&(look.node, to));
-                self.requested.insert((look.node, to), is_first.then_some(request.term));
+                let requested = self.requested.entry((look.node, to));
+                requested.and_modify(|term| *term = None).or_insert(Some(request.term));
             }
         }
         for (event, fact) in look.facts() {

@@ -60,7 +60,7 @@ pub trait Invariant<N: Node>: Debug {
         false
     }
 
-    /// Narrows those calls to the messages with some topics, or to none.
+    /// Declares the topics of the messages that those calls need. The engine may skip the others.
     fn deliveries(&self, _config: &N::Config) -> Reads {
         Reads::MESSAGES
     }

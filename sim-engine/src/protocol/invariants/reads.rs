@@ -26,7 +26,7 @@ impl Reads {
     pub const WRITES: Self = Self(2);
     /// Starts and crashes of nodes.
     pub const INCARNATIONS: Self = Self(4);
-    /// The steps in which a node dials or closes a link.
+    /// The steps in which a node dials or closes a link. An embedded node has none.
     pub const LINKS: Self = Self(16);
     /// [`Look::facts`](super::Look::facts).
     pub const FACTS: Self = Self::facts(Topics::ALL);

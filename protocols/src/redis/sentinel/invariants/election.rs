@@ -15,6 +15,7 @@ use crate::redis::config::RedisConfig;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::own_config;
+use crate::redis::message::ALL_HELLOS;
 use crate::redis::roles::RedisRole;
 use crate::redis::sentinel::start::configured;
 
@@ -37,6 +38,10 @@ impl FactInvariant<RedisNode> for OneLeaderPerEpoch {
 
     fn reads_facts_of(role: &RedisRole) -> bool {
         matches!(role, RedisRole::Sentinel(_))
+    }
+
+    fn deliveries(_: &RedisConfig) -> Reads {
+        Reads::messages(ALL_HELLOS)
     }
 
     /// Deliveries show the peers that a leader had to know.
