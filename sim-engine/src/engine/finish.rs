@@ -46,6 +46,8 @@ impl<N: Node> Simulation<N> {
         if self.sink.is_full()
             && let Some(view) = N::disk_view(&self.hosts[id.index()].disk.seen())
         {
+            // After a restart, even the state from before the crash is a change.
+            self.hosts[id.index()].last_view = None;
             record!(self, cause, id, Some(cause), EventKind::Viewed(view));
         }
     }
