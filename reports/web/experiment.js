@@ -32,26 +32,6 @@ function readDuration(text = "0s") {
   return Math.round(parseFloat(text) * NANOS_PER_UNIT[text.replace(/^[\d. ]+/, "")]);
 }
 
-/** By default, the window of random faults grows with the run, which would change the past.
- * States the defaults of `ChaosFile::times`. @param {string} scenario */
-function withFixedChaos(scenario) {
-  try {
-    const file = JSON.parse(scenario);
-    const { chaos } = file;
-    if (!chaos || chaos.until || (chaos.search ?? "plain") !== "plain") return scenario;
-    const part = (/** @type {number} */ whole, /** @type {number} */ divisor) =>
-      Math.floor(whole / divisor / 1e6) * 1e6 || Math.ceil(whole / divisor);
-    const end = readDuration(file.duration);
-    chaos.from ??= `${part(end, 10)}ns`;
-    const from = readDuration(chaos.from);
-    chaos.until = `${from + 2 * part(end - from, 3)}ns`;
-    return Number.isNaN(end - from) ? scenario : JSON.stringify(file);
-  } catch {
-    // The engine reports the error with its line.
-    return scenario;
-  }
-}
-
 /** A scenario that ends with the millisecond of `time`, without what describes its whole run.
  * @param {string} scenario @param {number} time */
 function scenarioUntil(scenario, time) {
@@ -89,10 +69,9 @@ class Experiment {
    * @param {LabOrigin} origin @param {Changes} changes @param {number} time */
   static async simulate(origin, changes, time) {
     const [code] = document.documentElement.lang.split("-");
-    const isChanged = changes.faults.length || changes.past;
     /** @type {PlayRequest} */
     const request = {
-      scenario: isChanged ? withFixedChaos(origin.scenario) : origin.scenario,
+      scenario: origin.scenario,
       steps: changes.faults.map(faultStep),
       skipsLaterSteps: changes.skipsLaterSteps,
       past: changes.past,

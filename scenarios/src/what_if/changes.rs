@@ -4,8 +4,10 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use partitura::document::Problem;
+use partitura::file::ChaosFile;
 use partitura::run::Prepared;
 use reports::Report;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use sim_engine::{Duration, EventKind, Instant, Trace};
 
@@ -101,6 +103,12 @@ impl Changes {
             return;
         }
         file["duration"] = json!(Duration::millis(end.as_millis()).exact());
+        // By default, the window of random faults grows with the run, which would change the past.
+        if let Ok(chaos) = ChaosFile::deserialize(&file["chaos"]) {
+            let times = chaos.times(length);
+            file["chaos"]["from"] = json!(times.from.exact());
+            file["chaos"]["until"] = json!(times.until.exact());
+        }
         // A longer workload would have other random numbers from its begin.
         let workloads = file.get_mut("workload").and_then(Value::as_array_mut);
         for workload in workloads.into_iter().flatten().filter(|load| load["until"].is_null()) {

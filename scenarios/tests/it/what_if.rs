@@ -195,3 +195,98 @@ fn shorten_needs_a_known_timer_and_a_range_above_zero() {
         assert!(answer["error"].as_str().unwrap().contains(complaint), "{answer}");
     }
 }
+
+/// The request of the laboratory. The run goes on past the time `end`, unless that is zero.
+fn play(scenario: &str, steps: &Value, end: Instant) -> Value {
+    json!({ "play": {
+        "scenario": scenario, "title": "Experiment", "steps": steps,
+        "skipsLaterSteps": false, "past": end.nanos(), "around": 0,
+    } })
+}
+
+fn played_run(answer: &Value) -> Value {
+    answer["run"].as_str().unwrap().parse().unwrap()
+}
+
+/// A scenario of three seconds, in which a client writes once.
+fn one_write(protocol: &str) -> Value {
+    let write = json!({ "client": "c1", "operation": { "write": { "key": "x", "value": 7 } } });
+    json!({
+        "format": 2, "name": "test", "family": "tests", "title": "Test", "lesson": "Test",
+        "systems": [{ "name": protocol, "protocol": protocol }],
+        "nodes": [
+            { "name": "c1", "role": { "client": {} } },
+            { "count": 6, "prefix": "n", "role": { "server": {} } },
+        ],
+        "duration": "3s",
+        "steps": [{ "at": "2500ms", "do": { "client": write } }],
+    })
+}
+
+#[test]
+fn saved_scenario_repeats_the_played_run() {
+    let [original, changed] = [json!([]), crash("60ms", "n1")].map(|steps| {
+        let answer = ask(&play(source("raft-fault-budget"), &steps, Instant::ZERO));
+        let repeated = ask(&json!({ "digest": { "scenario": answer["scenario"] } }));
+        assert_eq!(played_run(&answer)["digest"], repeated["digest"]);
+        repeated
+    });
+    assert_ne!(original, changed);
+}
+
+#[test]
+fn played_run_names_its_violations() {
+    let is_violated = |name: &str| {
+        let answer = ask(&play(source(name), &json!([]), Instant::ZERO));
+        let guarantees = answer["guarantees"].as_array().unwrap();
+        guarantees.iter().any(|guarantee| guarantee["violation"]["why"].is_string())
+    };
+    assert!(is_violated("pb-async-loss") && !is_violated("raft-elect"));
+}
+
+#[test]
+fn error_in_a_played_scenario_has_its_line() {
+    let request = play("{\n\n?", &json!([]), Instant::ZERO);
+    let answer: Value = what_if::answer(&request.to_string()).parse().unwrap();
+    assert_eq!(answer["line"], 3, "{answer}");
+}
+
+#[test]
+fn longer_run_keeps_its_random_faults() {
+    for chaos in [json!({}), json!({ "from": "1s" }), json!({ "until": "2s" })] {
+        let mut file = one_write("raft");
+        file["chaos"] = chaos;
+        let original = trace(&file.to_string());
+        let longer = saved(&ask(&play(&file.to_string(), &json!([]), at(4_000))));
+        assert!(longer.end > at(4_000));
+        assert!(past(&longer, original.end) == past(&original, original.end), "{file}");
+    }
+}
+
+#[test]
+fn node_of_redis_cluster_shows_its_values() {
+    let file = one_write("redis-cluster").to_string();
+    let recorded = trace(&file);
+    let mut rows = recorded.variables().iter().flat_map(|variables| &variables.rows);
+    assert!(rows.any(|row| row.name == "values" && row.value == "x=7"));
+    let answer = ask(&play(&file, &json!([]), Instant::ZERO));
+    assert!(answer["run"].as_str().unwrap().contains("\"values\""));
+}
+
+#[test]
+fn restarted_node_shows_its_memory_again_even_if_that_is_unchanged() {
+    let mut file = one_write("three-phase-commit");
+    file["nodes"] = json!([
+        { "name": "co", "role": { "coordinator": {} } },
+        { "count": 2, "prefix": "p", "role": { "participant": {} } },
+    ]);
+    file["steps"] = json!([{ "at": "1s", "lasts": "1s", "do": { "crash": { "node": "p1" } } }]);
+    let recorded = trace(&file.to_string());
+    let node = recorded.node_list.find("p1");
+    let view_at = |millis| {
+        let mut own = recorded.events.iter().filter(|it| it.node == node && it.at <= at(millis));
+        &own.rfind(|it| matches!(it.what, EventKind::Viewed(_))).unwrap().what
+    };
+    assert_ne!(view_at(500), view_at(1_500));
+    assert_eq!(view_at(500), view_at(2_500));
+}

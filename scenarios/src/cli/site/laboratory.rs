@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::Built;
 use super::outline::Outline;
 use crate::family::{PRODUCTS, TEMPLATES};
+use crate::registry;
 use crate::scenario::Scenario;
 
 const SYSTEMS: &str = include_str!("../../../laboratory.json");
@@ -64,7 +65,7 @@ fn rules(chapter: &str, protocol: &str, examples: &mut Value) -> Result<Vec<Valu
     for (title, text, lesson) in section.filter_map(parse_rule) {
         let file = standalone(lesson)?;
         let system = &file["systems"][0];
-        if system["protocol"] != protocol {
+        if system["protocol"] != protocol && !has_mutant(protocol, &system["mutant"]) {
             continue;
         }
         // A lesson without a mutant breaks its rule with the settings of its variant.
@@ -85,6 +86,12 @@ fn rules(chapter: &str, protocol: &str, examples: &mut Value) -> Result<Vec<Valu
     Ok(rules)
 }
 
+/// A rule also applies to another protocol of its chapter that has the mutant of its lesson.
+fn has_mutant(protocol: &str, mutant: &Value) -> bool {
+    let mut mutants = registry::find(protocol).into_iter().flat_map(|entry| entry.mutants);
+    mutants.any(|info| *mutant == info.mutant.0)
+}
+
 /// The title, the statement and the lesson of an item whose lines are joined.
 fn parse_rule(item: &str) -> Option<(&str, &str, &str)> {
     let (_number, rest) = item.split_once(". **")?;
@@ -98,4 +105,18 @@ fn standalone(lesson: &str) -> Result<Value, Problem> {
     let scenario = Scenario::load(lesson)?;
     let prepared = prepare(&scenario, scenario.systems()[0], None)?;
     Ok(prepared.standalone(scenario.seed()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::site::outline::course_file;
+
+    #[test]
+    fn three_phase_commit_has_the_rules_that_it_shares_with_two_phase_commit() {
+        let chapter = course_file("atomic-commit.md").unwrap();
+        let found = rules(chapter, "three-phase-commit", &mut json!({})).unwrap();
+        let mutants: Vec<_> = found.iter().filter_map(|rule| rule["mutant"].as_str()).collect();
+        assert_eq!(mutants, ["majority-vote", "yes-before-prepared-force", "unlock-at-vote"]);
+    }
 }
