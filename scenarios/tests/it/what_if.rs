@@ -277,10 +277,14 @@ fn node_of_redis_cluster_shows_its_values() {
 fn restarted_node_shows_its_memory_again_even_if_that_is_unchanged() {
     let mut file = one_write("three-phase-commit");
     file["nodes"] = json!([
+        { "name": "c1", "role": { "client": {} } },
         { "name": "co", "role": { "coordinator": {} } },
         { "count": 2, "prefix": "p", "role": { "participant": {} } },
     ]);
-    file["steps"] = json!([{ "at": "1s", "lasts": "1s", "do": { "crash": { "node": "p1" } } }]);
+    file["steps"] = json!([
+        { "at": "10ms", "do": file["steps"][0]["do"] },
+        { "at": "1s", "lasts": "1s", "do": { "crash": { "node": "p1" } } },
+    ]);
     let recorded = trace(&file.to_string());
     let node = recorded.node_list.find("p1");
     let view_at = |millis| {
