@@ -12,6 +12,7 @@
 
 mod access;
 mod advice;
+mod alternatives;
 mod case;
 mod change;
 mod defaults;
@@ -43,9 +44,9 @@ use access::{Barrier, Purpose};
 use advice::Plan;
 use case::Case;
 use change::Change;
-use deployment::{Address, Condition, Kind, Process, Role, System, Version};
+use deployment::{Address, Condition, Kind, Process, Role, System};
 use effect::{Loss, Summary, Writes};
-use failure::{Failure, Fault};
+use failure::Failure;
 pub use output::{Limits, Output, wrapped};
 pub use running::{Credentials, Snapshot, Target};
 use setup::Setup;
@@ -139,11 +140,14 @@ impl Audit {
             Input::Servers(snapshot) => snapshot.deployment()?,
         };
         defaults::complete(&mut deployment);
-        let setup = Setup::new(deployment, &changes, request.zones)?;
+        let mut studies = Studies::new(workers, request.registry);
+        let setup =
+            alternatives::decisive_setup(deployment, &changes, request.zones, &mut studies)?;
+        // Those trials have too few seeds for a finding.
+        studies.clear();
         let failures = failures(&setup, request.has_pairs)?;
         progress.set_length(failures.len().try_into().unwrap_or(u64::MAX));
 
-        let mut studies = Studies::new(workers, request.registry);
         let mut reasons_by_study = BTreeMap::new();
         let mut names = BTreeSet::new();
         let mut findings = Vec::new();
@@ -166,7 +170,7 @@ impl Audit {
         let already_stopped = already_stopped(&findings, &setup, &mut studies)?;
         blame_barriers(&mut findings, &setup, &mut studies)?;
         let stops_before_redis_7 = setup.deployment.conditions.contains(&Condition::SinceRedis7)
-            && stops_before_redis_7(&setup, &mut studies)?;
+            && alternatives::stops_before_redis_7(&setup, &mut studies)?;
         progress.set_message("trying remedies");
         let plan = advice::for_findings(&findings, &setup, &mut studies)?;
         studies.all.truncate(of_findings);
@@ -272,24 +276,6 @@ fn already_stopped(
         }
     }
     Ok(all)
-}
-
-/// Loses each host and zone with the barriers that Redis 6.0 has, where no file shows the version.
-fn stops_before_redis_7(setup: &Setup, studies: &mut Studies) -> Result<bool, Problem> {
-    let failures = setup.failures_of_machines(Fault::Down);
-    for system in setup.systems() {
-        let assumed = Version { product: "Redis", number: vec![6, 0] };
-        let older = System { version: system.version.clone().or(Some(assumed)), ..system.clone() };
-        let barriers = access::barriers(&older);
-        for failure in &failures {
-            let study = studies.of(&Case::new(system, &barriers, failure), Seeds::FEW)?;
-            let summaries = &studies.all[study].summaries;
-            if summaries.iter().any(|summary| summary.writes == Writes::Stop) {
-                return Ok(true);
-            }
-        }
-    }
-    Ok(false)
 }
 
 /// Names a barrier in each row that would not stop without the barriers.

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 pub(crate) const HOSTS: [&str; 3] = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];
 /// The options that put each host on a machine of its own.
-const APART: &str = "--set 127.0.0.2/host=b --set 127.0.0.3/host=c";
+pub(crate) const APART: &str = "--set 127.0.0.2/host=b --set 127.0.0.3/host=c";
 pub(crate) const SECRET: &str = "hunter2-7f3a";
 
 pub(crate) struct Lab {
@@ -37,7 +37,7 @@ impl Lab {
     }
 
     /// A command whose words are separated by spaces.
-    fn command(&self, line: &str) -> Command {
+    pub(crate) fn command(&self, line: &str) -> Command {
         let mut words = line.split_whitespace();
         let program = words.next().unwrap().replace("partitura", env!("CARGO_BIN_EXE_partitura"));
         let mut command = Command::new(program);

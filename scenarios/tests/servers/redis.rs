@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use crate::lab::{HOSTS, Lab, SECRET, free_port, wait_for_port, wait_until};
+use crate::lab::{APART, HOSTS, Lab, SECRET, free_port, wait_for_port, wait_until};
 
 fn start_server(lab: &mut Lab, host: &str, port: u16, lines: &str) {
     let name = format!("{host}-{port}");
@@ -233,4 +233,30 @@ fn the_rights_of_sentinels_and_the_state_of_replicas_are_read() {
         assert!(audit.0["warnings"].to_string().contains(expected), "{}", audit.0["warnings"]);
         ask(&lab, HOSTS[1], server, &format!("-a {SECRET} {undo}"));
     }
+}
+
+#[test]
+fn an_unread_replica_prevents_a_verdict_only_if_it_can_turn_it() {
+    let mut lab = Lab::new("unread-replica");
+    let (server, sentinel) = start_sentinels(&mut lab, "replica-priority 0");
+    let [first, second, third] = HOSTS;
+    let address = format!("redis://{first}:{sentinel} -a {SECRET} --sentinel-password s-{SECRET}");
+    let eligible = |host: &str| format!("{address} --set {host}:{server}/replica-priority=1");
+
+    // The Sentinels keep their connections, and tell its priority.
+    ask(&lab, third, server, &format!("-a {SECRET} CONFIG SET requirepass another"));
+    assert!(lab.audit(&address).verdict().starts_with("✕ writes to orders stop"));
+    let passed = lab.audit(&format!("{} --save saved.json", eligible(second)));
+    assert_eq!(passed.0["passed"], true, "{}", passed.verdict());
+    assert!(passed.0["warnings"].to_string().contains("check `--password`"));
+    assert!(lab.read("saved.json").contains("login-refused"));
+    let refusal = lab.refusal(&format!("{} {APART} --save other.json", eligible(third)));
+    assert!(refusal.contains("rejects the user or the password"), "{refusal}");
+    assert!(!lab.folder.join("other.json").exists());
+
+    ask(&lab, third, server, "-a another CONFIG SET maxclients 1");
+    assert!(lab.audit(&address).verdict().starts_with("✕ writes to orders stop"));
+    assert_eq!(lab.audit(&eligible(second)).0["passed"], true);
+    let open = lab.audit(&eligible(third));
+    assert!(open.verdict().starts_with('?') && open.verdict().contains("`maxclients`"));
 }

@@ -177,3 +177,42 @@ fn the_advice_for_dead_sentinels_is_to_start_them() {
     assert_eq!(audit.0["warnings"], json!([]));
     assert_eq!(audit.0["advice"][0]["set"], json!(["db4:26379/state=up", "db5:26379/state=up"]));
 }
+
+/// The member at this position has told nothing, although the others report no failure.
+fn with_disputed(mut file: Value, position: usize, cause: &str) -> Value {
+    let member = &mut members(&mut file)[position];
+    member["state"] = json!("disputed");
+    member["unread"] = json!(cause);
+    member["settings"] = json!({});
+    member["logins"] = Value::Null;
+    file
+}
+
+#[test]
+fn a_disputed_voter_matters_only_if_the_majority_depends_on_it() {
+    let lab = Lab::new("disputed-voter");
+    for (voters, expected) in [(2, "✕ writes to m stop"), (3, "? undecided"), (5, PASSED)] {
+        let audit = check(&lab, &with_disputed(etcd(voters), 1, "certificate"), "", expected);
+        assert!(audit.0["warnings"].to_string().contains("db2:2379 was not read"));
+        check(&lab, &with_disputed(redis(2, voters), 3, "full"), "", expected);
+    }
+}
+
+#[test]
+fn a_disputed_server_that_can_be_a_master_prevents_a_pass() {
+    let lab = Lab::new("disputed-server");
+    let file = with_disputed(redis(3, 3), 2, "busy");
+    assert!(check(&lab, &file, "", "? undecided").verdict().contains("`BUSY`"));
+    check(&lab, &file, "--set db3:6379/state=down", PASSED);
+    check(&lab, &file, "--set db3:6379/replica-priority=0", PASSED);
+    check(&lab, &with_disputed(redis(4, 5), 0, "full"), "", "? undecided");
+}
+
+#[test]
+fn a_guessed_quorum_above_the_majority_prevents_a_failure() {
+    let mut file = redis(2, 3);
+    for sentinel in &mut members(&mut file)[2..] {
+        sentinel["settings"]["quorum"] = json!("3");
+    }
+    check(&Lab::new("quorum"), &with_disputed(file, 4, "no-answer"), "", "? undecided");
+}

@@ -3,6 +3,7 @@
 use super::Output;
 use crate::deployment::{Condition, Supports};
 use crate::effect::Writes;
+use crate::running;
 
 impl Output<'_> {
     /// True if a guess about running servers can turn the verdict. An audit of files only states
@@ -16,6 +17,12 @@ impl Output<'_> {
         let fails_anyway = (!self.survives() && !is_outage_open)
             || (self.excessive_loss().is_some() && !is_loss_open);
         (is_outage_open || is_loss_open) && !fails_anyway
+    }
+
+    /// True if it is undecided for lack of the settings of a member that has refused the login.
+    pub fn needs_login(&self) -> bool {
+        let guesses = running::guesses_without_login(self.audit.setup.systems());
+        self.is_undecided() && guesses.iter().any(|condition| self.is_in_verdict(condition))
     }
 
     /// Whether the first line of the verdict can turn if a condition does not hold.

@@ -2,7 +2,8 @@
 
 use partitura::document::quoted;
 
-use super::snapshot::{Duty, Group, Member, State};
+use super::obstacles::can_lead;
+use super::snapshot::{Group, Member, State};
 use crate::deployment::{Condition, Kind, Process, Supports, System};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -33,30 +34,12 @@ impl Claim {
         })
     }
 
-    /// True if the readings of a group neither prove nor refute it.
-    pub(super) fn is_open(self, group: &Group, system: &System) -> bool {
-        let is_monitored = group.kind == Kind::Sentinel;
-        let mut replicas = group.members.iter().filter(|member| {
-            matches!(member.role, Duty::Replica { .. }) && member.state != State::Down
-        });
-        match self {
-            Self::NoSentinels => group.may_have_sentinels && replicas.next().is_some(),
-            Self::RenamedCommands => is_monitored && replicas.any(|it| it.has_renamed_commands),
-            Self::SentinelRights => {
-                let has_acl = !system.is_before(&[6]);
-                is_monitored && has_acl && replicas.any(Member::may_limit_sentinels)
-            }
-            Self::ReplicaLogins => {
-                replicas.any(|it| it.logins.is_none())
-                    || !crate::access::conditions(system).is_empty()
-            }
-        }
-    }
-
     /// `None` if it is known, confirmed, or without effect.
     pub(super) fn condition(self, system: &System) -> Option<Condition> {
-        let System { name, processes, .. } = system;
-        if !processes.iter().any(|process| process.gaps.unconfirmed.contains(&self)) {
+        let System { kind, name, processes, .. } = system;
+        let is_of_promotion = matches!(self, Self::RenamedCommands | Self::SentinelRights);
+        let mut open = processes.iter().filter(|process| process.gaps.unconfirmed.contains(&self));
+        if !open.any(|it| !is_of_promotion || (!it.is_down && can_lead(*kind, it))) {
             return None;
         }
         // The present links are known, and only such a master needs new ones to take writes.
@@ -87,6 +70,24 @@ impl Claim {
         let supports =
             if self == Self::NoSentinels { Supports::Failure } else { Supports::Success };
         Some(Condition::Unshown { clause, cure, supports })
+    }
+}
+
+/// Gives each process the claims about it that the readings neither prove nor refute.
+pub(super) fn mark_open(group: &Group, system: &mut System) {
+    let is_monitored = group.kind == Kind::Sentinel;
+    let has_acl = !system.is_before(&[6]);
+    let has_unclear_logins = !crate::access::conditions(system).is_empty();
+    for (process, member) in system.processes.iter_mut().zip(&group.members) {
+        let is_replica = process.master().is_some() && member.state != State::Down;
+        let is_candidate = is_replica && is_monitored;
+        let is_open = |claim: &Claim| match claim {
+            Claim::NoSentinels => is_replica && group.may_have_sentinels,
+            Claim::RenamedCommands => is_candidate && member.has_renamed_commands,
+            Claim::SentinelRights => is_candidate && has_acl && member.may_limit_sentinels(),
+            Claim::ReplicaLogins => has_unclear_logins || (is_replica && member.logins.is_none()),
+        };
+        process.gaps.unconfirmed = Claim::ALL.into_iter().filter(is_open).collect();
     }
 }
 

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use partitura::Problem;
 
+use super::gaps::Cause;
 use super::target::{Scheme, Target};
 use crate::deployment::Address;
 
@@ -35,29 +36,36 @@ pub(super) enum Mishap {
     WrongPassword,
     /// It runs, but refuses something: what, and a hint.
     Refuses(&'static str, &'static str),
-    /// It runs, but serves no new client at the moment: why, and a hint.
-    Overloaded(&'static str, &'static str),
+    /// Redis has reached `maxclients`.
+    Full,
+    /// Redis replies `BUSY`.
+    Busy,
 }
 
 impl Mishap {
-    /// True if the server has shown that it runs.
+    /// True if the server has shown that it serves other clients.
     pub(super) const fn is_refusal(&self) -> bool {
-        self.is_fatal() || matches!(self, Self::Refuses(..))
+        self.is_of_login() || matches!(self, Self::Refuses(..))
     }
 
     pub(super) const fn is_of_login(&self) -> bool {
         matches!(self, Self::NoPassword | Self::WrongPassword)
     }
 
-    /// True if it ends the audit at any member: an option or a later attempt can read that one.
-    pub(super) const fn is_fatal(&self) -> bool {
-        self.is_of_login() || matches!(self, Self::Certificate(_) | Self::Overloaded(..))
-    }
-
-    /// The message for a member that another one has reported.
-    pub(super) fn problem_at(&self, target: &Target, member: &Address) -> Problem {
-        let problem = self.problem(target);
-        Problem { what: format!("member {member}: {}", problem.what), ..problem }
+    /// What a saved file keeps of it.
+    pub(super) const fn cause(&self) -> Cause {
+        match self {
+            Self::NoPassword | Self::WrongPassword | Self::Refuses(..) => Cause::LoginRefused,
+            Self::Certificate(_) => Cause::Certificate,
+            Self::Full => Cause::Full,
+            Self::Busy => Cause::Busy,
+            Self::UnknownName
+            | Self::Unreachable(_)
+            | Self::Timeout
+            | Self::Foreign
+            | Self::TooLong
+            | Self::Handshake => Cause::NoAnswer,
+        }
     }
 
     /// The message for a server that the user has named.
@@ -111,7 +119,15 @@ impl Mishap {
             Self::WrongPassword => {
                 ("the server rejects the user or the password".to_owned(), login)
             }
-            Self::Refuses(what, hint) | Self::Overloaded(what, hint) => ((*what).to_owned(), *hint),
+            Self::Refuses(what, hint) => ((*what).to_owned(), *hint),
+            Self::Full => (
+                "the server has reached `maxclients`, and accepts no connection".to_owned(),
+                "close connections or raise `maxclients`, then audit again",
+            ),
+            Self::Busy => (
+                "the server replies `BUSY`: a script, a function or a module blocks it".to_owned(),
+                "audit again when that has ended",
+            ),
         };
         Problem::new(what).hint(hint.to_owned())
     }
@@ -195,7 +211,7 @@ pub(super) fn ips_of(host: &str) -> Vec<IpAddr> {
 }
 
 /// Tries the IP addresses of a name, with equal shares of the time.
-fn connected(address: &Address, timeout: Duration) -> Result<TcpStream, Mishap> {
+pub(super) fn connected(address: &Address, timeout: Duration) -> Result<TcpStream, Mishap> {
     const TRIED_MAX: u32 = 4;
     let resolved = (address.host.as_str(), address.port).to_socket_addrs();
     let numbered: Vec<_> =

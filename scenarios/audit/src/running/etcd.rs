@@ -79,8 +79,15 @@ pub(super) fn read(target: &Target) -> Result<Snapshot, Problem> {
         let id = reading.status["header"]["member_id"].as_str();
         if id.is_some_and(|id| id != member.id) { Err(Mishap::Foreign) } else { Ok(reading) }
     });
+    // All members have the same users.
     for (member, reading) in listed.iter().zip(&readings) {
-        target.check_answer(&member.address, reading)?;
+        if let Err(mishap) = reading
+            && mishap.is_of_login()
+        {
+            let problem = mishap.problem(target);
+            let what = format!("member {}: {}", member.address, problem.what);
+            return Err(Problem { what, ..problem });
+        }
     }
     let peers = if readings.iter().all(Result::is_ok) {
         Vec::new()
@@ -125,6 +132,10 @@ fn group(listed: &[Listed], readings: &[Result<Reading, Mishap>], peers: &[Strin
             // It runs, but does not count for a quorum.
             Err(mishap) if *mishap == NO_QUORUM => {
                 member.set_unread(&Mishap::Timeout, are_some_hidden);
+            }
+            // It runs, and no metrics tell whether its peers accept it.
+            Err(mishap @ Mishap::Certificate(_)) if peers.is_empty() => {
+                member.set_unread(mishap, true);
             }
             Err(mishap) if peers.contains(&entry.id) => member.set_unread(mishap, true),
             Err(mishap) => member.set_unread(mishap, are_some_hidden && entry.endpoint.is_some()),

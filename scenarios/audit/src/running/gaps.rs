@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 use sim_engine::VecMap;
 
 use super::claims::Claim;
+use super::obstacles::can_lead;
+use super::snapshot::{Duty, Member};
 use crate::deployment::{Address, Condition, Process, Role, Settings, Supports, System};
 
 /// What is unknown about a running process. `--set` supplies it.
@@ -41,6 +43,9 @@ pub(super) enum Cause {
     ConfRefused,
     /// etcd shows its command line, but neither its variables nor its file.
     NotInFlags,
+    Certificate,
+    Full,
+    Busy,
 }
 
 impl Cause {
@@ -51,8 +56,29 @@ impl Cause {
             Self::ConfigRefused => "`CONFIG` is refused",
             Self::ConfRefused => "`conf` is refused",
             Self::NotInFlags => "etcd reveals only its flags",
+            Self::Certificate => "the certificate is not accepted",
+            Self::Full => "`maxclients` is reached",
+            Self::Busy => "the reply is `BUSY`",
         }
     }
+}
+
+/// Names a member that runs, but has told nothing.
+pub(super) fn unread_warning(member: &Member) -> Option<String> {
+    let cause = member.unread?;
+    let hint = match (cause, &member.role) {
+        (Cause::Certificate, _) => "check `--cacert` and `--sni`",
+        (Cause::Full, _) => "close connections or raise that limit",
+        (Cause::Busy, _) => "audit again when its script has ended",
+        (Cause::LoginRefused, Duty::Sentinel) => {
+            "check `--sentinel-password`, `--sentinel-user` and the rights of that user"
+        }
+        (Cause::LoginRefused, Duty::Master { .. } | Duty::Replica { .. }) => {
+            "check `--password`, `--user` and the rights of that user"
+        }
+        _ => return None,
+    };
+    Some(format!("{} was not read ({}); {hint}.", member.address, cause.clause()))
 }
 
 /// Marks the essential options that are unread. Sentinels, and the members of an ensemble, are
@@ -96,7 +122,14 @@ fn stake(option: &str, process: &Process, system: &System) -> Option<Supports> {
         "min-replicas-max-lag" if !needs_replicas => return None,
         "save" | "appendonly" | "min-replicas-max-lag" => Supports::Loss,
         "down-after-milliseconds" | "cluster-node-timeout" => Supports::OutageAndLoss,
+        "min-replicas-to-write" if !can_lead(system.kind, process) => return None,
         "min-replicas-to-write" | "replica-priority" => Supports::Success,
+        "quorum" => {
+            // A failover needs the votes of a majority anyway, so a lower quorum does not help.
+            let sentinels = system.processes.iter().filter(|it| it.role == Role::Sentinel);
+            let majority = u64::try_from(sentinels.count() / 2 + 1).ok();
+            if process.number(option) <= majority { Supports::Success } else { Supports::Either }
+        }
         "cluster-require-full-coverage" => {
             // One stopped shard fails the audit, whether or not the others stop with it.
             let ranges = system.processes.iter().flat_map(Process::slots);
@@ -116,17 +149,28 @@ struct Unread<'a> {
 
 /// Processes with the same gaps share a condition.
 pub(crate) fn conditions(systems: &[System]) -> Vec<Condition> {
-    let processes = systems
-        .iter()
-        .flat_map(|system| system.processes.iter().map(move |process| (system, process)));
+    let mut conditions = of_disputed(systems);
+    for system in systems {
+        conditions.extend(Claim::ALL.into_iter().filter_map(|claim| claim.condition(system)));
+    }
+    conditions.extend(of_settings(systems, |_| true));
+    conditions
+}
+
+/// The conditions that are due to a refused login.
+pub(crate) fn guesses_without_login(systems: &[System]) -> Vec<Condition> {
+    of_settings(systems, |cause| cause == Cause::LoginRefused)
+}
+
+fn processes(systems: &[System]) -> impl Iterator<Item = (&System, &Process)> {
+    systems.iter().flat_map(|system| system.processes.iter().map(move |process| (system, process)))
+}
+
+fn of_settings(systems: &[System], is_wanted: fn(Cause) -> bool) -> Vec<Condition> {
     let mut unread: VecMap<(Cause, Guess, Supports), Unread<'_>> = VecMap::new();
-    let mut disputed = BTreeSet::new();
-    for (system, process) in processes {
-        let Process { address, gaps, is_down, .. } = process;
-        if gaps.is_disputed {
-            disputed.insert(address);
-        }
-        if let (Some(cause), false) = (gaps.cause, *is_down) {
+    for (system, process) in processes(systems).filter(|(_, process)| !process.is_down) {
+        let Process { address, gaps, .. } = process;
+        if let Some(cause) = gaps.cause.filter(|cause| is_wanted(*cause)) {
             for (option, guess) in &gaps.unread {
                 let Some(supports) = stake(option, process, system) else { continue };
                 let Unread { options, addresses } =
@@ -136,10 +180,7 @@ pub(crate) fn conditions(systems: &[System]) -> Vec<Condition> {
             }
         }
     }
-    let mut conditions = Vec::from_iter(of_disputed(&disputed));
-    for system in systems {
-        conditions.extend(Claim::ALL.into_iter().filter_map(|claim| claim.condition(system)));
-    }
+    let mut conditions = Vec::new();
     for ((cause, guess, supports), Unread { options, addresses }) in unread {
         let options = Vec::from_iter(options);
         let names = quoted(&options);
@@ -156,17 +197,33 @@ pub(crate) fn conditions(systems: &[System]) -> Vec<Condition> {
     conditions
 }
 
-fn of_disputed(addresses: &BTreeSet<&Address>) -> Option<Condition> {
-    let first = addresses.first()?;
-    let subject = subject(addresses, ["is", "are"]);
-    Some(Condition::Unshown {
-        clause: format!("{subject} down (no answer, but other members report no failure)"),
-        cure: format!(
-            "otherwise audit from a host that reaches all, or add `--set {first}/state=up`; \
-             a forwarded port reaches only one member, and `state=down` confirms a failure"
-        ),
-        supports: Supports::Failure,
-    })
+fn of_disputed(systems: &[System]) -> Vec<Condition> {
+    let mut disputed: VecMap<Cause, (BTreeSet<&Address>, bool)> = VecMap::new();
+    for (system, process) in processes(systems).filter(|(_, process)| process.gaps.is_disputed) {
+        let cause = process.gaps.cause.unwrap_or(Cause::NoAnswer);
+        let (addresses, can_any_lead) = disputed.entry(cause).or_default();
+        addresses.insert(&process.address);
+        *can_any_lead |= can_lead(system.kind, process);
+    }
+    let mut conditions = Vec::new();
+    for (cause, (addresses, can_any_lead)) in disputed {
+        let first = addresses.first().expect("a process has this cause");
+        let subject = subject(&addresses, ["is", "are"]);
+        let why = cause.clause();
+        let clause = format!("{subject} down ({why}, but other members report no failure)");
+        let cure = if cause == Cause::NoAnswer {
+            format!(
+                "otherwise audit from a host that reaches all, or add `--set {first}/state=up`; \
+                 a forwarded port reaches only one member, and `state=down` confirms a failure"
+            )
+        } else {
+            format!("remove that cause, or add `--set {first}/state=up` or `state=down`")
+        };
+        // A master that runs but takes no writes is worse than one that is down.
+        let supports = if can_any_lead { Supports::Either } else { Supports::Failure };
+        conditions.push(Condition::Unshown { clause, cure, supports });
+    }
+    conditions
 }
 
 /// One address or the number of processes, with the verb in singular or plural.

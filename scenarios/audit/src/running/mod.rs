@@ -16,7 +16,7 @@ mod tls;
 mod zookeeper;
 
 pub(crate) use claims::Claim;
-pub(crate) use gaps::{Gaps, conditions};
+pub(crate) use gaps::{Gaps, conditions, guesses_without_login};
 pub(crate) use obstacles::Obstacle;
 pub use snapshot::Snapshot;
 pub use target::{Credentials, Target};
@@ -52,14 +52,6 @@ impl Target {
         let ips = in_parallel(&hosts, |host| connection::ips_of(host));
         snapshot.aliases = aliases(&hosts, &ips);
         Ok(snapshot)
-    }
-
-    /// Fails if the answer of a member ends the audit.
-    fn check_answer<T>(&self, member: &Address, answer: &Result<T, Mishap>) -> Result<(), Problem> {
-        match answer {
-            Err(mishap) if mishap.is_fatal() => Err(mishap.problem_at(self, member)),
-            Ok(_) | Err(_) => Ok(()),
-        }
     }
 
     /// The reading of the first given address that answers, or else why the first one does not.

@@ -7,9 +7,9 @@ use partitura::Problem;
 use partitura::document::Document;
 use serde::{Deserialize, Serialize};
 
-use super::claims::Claim;
+use super::claims;
 use super::connection::Mishap;
-use super::gaps::{Cause, Gaps, fill_gaps};
+use super::gaps::{Cause, Gaps, fill_gaps, unread_warning};
 use super::obstacles::{self, Obstacle};
 use crate::deployment::{
     Address, Condition, Deployment, Kind, Process, Role, Settings, System, Version,
@@ -31,6 +31,8 @@ pub struct Snapshot {
     /// For each further name of an IP address, the host that stands for it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) aliases: BTreeMap<String, String>,
+    #[serde(skip)]
+    pub(super) refused_login: Option<Problem>,
 }
 
 /// The members of one system.
@@ -149,10 +151,8 @@ impl Member {
 
     /// Notes why it was not read. `is_reported_up` is what the other members say.
     pub(super) fn set_unread(&mut self, mishap: &Mishap, is_reported_up: bool) {
-        if mishap.is_refusal() {
-            self.unread = Some(Cause::LoginRefused);
-        } else {
-            self.unread = Some(Cause::NoAnswer);
+        self.unread = Some(mishap.cause());
+        if !mishap.is_refusal() {
             self.state = if is_reported_up { State::Disputed } else { State::Down };
         }
     }
@@ -170,7 +170,18 @@ impl Member {
 
 impl Snapshot {
     pub(super) fn new(systems: Vec<Group>, is_in_pod: bool) -> Self {
-        Self { format: FORMAT.to_owned(), is_in_pod, systems, aliases: BTreeMap::new() }
+        Self {
+            format: FORMAT.to_owned(),
+            is_in_pod,
+            systems,
+            aliases: BTreeMap::new(),
+            refused_login: None,
+        }
+    }
+
+    /// The error for a member that has refused the login, if the verdict needs its settings.
+    pub const fn refused_login(&self) -> Option<&Problem> {
+        self.refused_login.as_ref()
     }
 
     /// The hosts of the members that may be running.
@@ -246,11 +257,7 @@ impl Group {
         let mut system = System { kind: *kind, name: name.clone(), processes, version };
         check_roles(&system)?;
         fill_gaps(&mut system);
-        let mut open = BTreeSet::from(Claim::ALL);
-        open.retain(|claim| claim.is_open(self, &system));
-        for process in &mut system.processes {
-            process.gaps.unconfirmed.clone_from(&open);
-        }
+        claims::mark_open(self, &mut system);
         Ok(system)
     }
 
@@ -262,6 +269,12 @@ impl Group {
         deployment.not_modeled.extend(known.cloned());
         if self.is_stopped {
             deployment.stopped.push(name.clone());
+        }
+        // A Sentinel can be a member of several groups.
+        for warning in self.members.iter().filter_map(unread_warning) {
+            if !deployment.warnings.contains(&warning) {
+                deployment.warnings.push(warning);
+            }
         }
         let lacks_logins = |member: &Member| {
             let is_server = matches!(member.role, Duty::Master { .. } | Duty::Replica { .. });

@@ -1,6 +1,6 @@
 //! `partitura audit`: tries every failure of a deployment.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 use indicatif::{ProgressBar, ProgressStyle};
@@ -166,9 +166,10 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
     }
     let translations = arguments.language.load()?;
     let snapshot = target.as_ref().map(Target::read).transpose().map_err(wrapped)?;
+    let refused_login = snapshot.as_ref().and_then(Snapshot::refused_login);
     // The simulation can take minutes, and the file is of use without it.
-    if let (Some(path), Some(snapshot)) = (&arguments.servers.save, &snapshot) {
-        save(path, snapshot)?;
+    if refused_login.is_none() {
+        save(arguments, snapshot.as_ref())?;
     }
     let input = snapshot.as_ref().map_or(Input::Files(paths), Input::Servers);
     advice::before_long_work();
@@ -188,6 +189,12 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
         folder: &folder,
         missing_files: arguments.no_files.then(|| command(arguments, target.as_ref())),
     };
+    if let Some(problem) = refused_login {
+        if output.needs_login() {
+            return Err(wrapped(problem.clone()));
+        }
+        save(arguments, snapshot.as_ref())?;
+    }
     write(&output, arguments)?;
     let out = match arguments.format {
         Format::Text => output.text(arguments.detail == Detail::Full),
@@ -253,7 +260,8 @@ fn not_only_files(paths: &[String]) -> Problem {
     Problem::new(format!("path {number} of {}: no such file", paths.len())).hint(hint)
 }
 
-fn save(path: &Path, snapshot: &Snapshot) -> Result<(), Problem> {
+fn save(arguments: &AuditArguments, snapshot: Option<&Snapshot>) -> Result<(), Problem> {
+    let (Some(path), Some(snapshot)) = (&arguments.servers.save, snapshot) else { return Ok(()) };
     let mut drafts = Drafts::default();
     drafts.add(path, snapshot.text()).map_err(|error| io_problem(path, &error))?;
     drafts.keep().map_err(|(path, error)| io_problem(&path, &error))

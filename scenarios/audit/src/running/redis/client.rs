@@ -16,14 +16,6 @@ const PROTECTED: Mishap = Mishap::Refuses(
     "the server is in protected mode",
     "audit from its own host, or give it a password",
 );
-const FULL: Mishap = Mishap::Overloaded(
-    "the server has reached `maxclients`, and accepts no connection",
-    "close connections or raise `maxclients`, then audit again",
-);
-const BUSY: Mishap = Mishap::Overloaded(
-    "the server replies `BUSY`: a script, a function or a module blocks it",
-    "audit again when that has ended",
-);
 
 /// Names with their values.
 pub(super) type Record = BTreeMap<String, String>;
@@ -77,9 +69,9 @@ impl Client {
         self.connection.send(&bytes)?;
         let reply = self.next()?;
         if reply.is_error("ERR max number of clients") {
-            Err(FULL)
+            Err(Mishap::Full)
         } else if reply.is_error("BUSY ") {
-            Err(BUSY)
+            Err(Mishap::Busy)
         } else {
             Ok(reply)
         }

@@ -30,10 +30,16 @@ use survey::Survey;
 
 pub(super) fn read(target: &Target) -> Result<Snapshot, Problem> {
     let survey = Survey::of(target)?;
-    let mut describer = Describer { survey: &survey, numbers: Numbers::default() };
+    let mut snapshot = Snapshot::new(groups(&survey)?, target.is_in_pod);
+    snapshot.refused_login = survey.refused_login(target);
+    Ok(snapshot)
+}
+
+fn groups(survey: &Survey) -> Result<Vec<Group>, Problem> {
+    let mut describer = Describer { survey, numbers: Numbers::default() };
     let given = survey.given();
     if !given.nodes.is_empty() {
-        return Ok(Snapshot::new(vec![describer.cluster()], target.is_in_pod));
+        return Ok(vec![describer.cluster()]);
     }
     let monitors = survey.readings().flat_map(|reading| &reading.monitors);
     let names: BTreeSet<&str> = monitors.map(Monitor::name).collect();
@@ -50,7 +56,7 @@ pub(super) fn read(target: &Target) -> Result<Snapshot, Problem> {
         }
         groups.push(describer.unmonitored());
     }
-    Ok(Snapshot::new(groups, target.is_in_pod))
+    Ok(groups)
 }
 
 struct Describer<'a> {
@@ -236,6 +242,9 @@ impl Describer<'_> {
             Ok(reading) => reading,
             Err(mishap) => {
                 member.set_unread(mishap, self.survey.is_reported_up(address));
+                if let Some(priority) = self.survey.reported_priority(address) {
+                    member.add_option(kind, "replica-priority", &priority.to_string());
+                }
                 return member;
             }
         };

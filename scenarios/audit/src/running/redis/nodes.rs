@@ -62,6 +62,7 @@ impl Node {
             id,
             is_sentinel: false,
             is_up: self.is_linked,
+            priority: None,
         })
     }
 }

@@ -62,6 +62,8 @@ pub(super) struct Report {
     pub(super) is_sentinel: bool,
     /// True if the two have a working connection.
     pub(super) is_up: bool,
+    /// The `replica-priority` that a Sentinel has read.
+    pub(super) priority: Option<u32>,
 }
 
 /// What is known about a process before it is asked.
@@ -167,6 +169,7 @@ impl Reading {
             id: fields.get("runid").cloned(),
             is_sentinel: flags.contains(&"sentinel"),
             is_up: !flags.contains(&"s_down") && !flags.contains(&"disconnected"),
+            priority: fields.get("slave-priority").and_then(|number| number.parse().ok()),
         })
     }
 
@@ -247,6 +250,7 @@ impl Reading {
             id: None,
             is_sentinel: false,
             is_up: self.field("master_link_status") == "up" || is_syncing,
+            priority: None,
         })
     }
 
@@ -263,6 +267,7 @@ impl Reading {
                 id: None,
                 is_sentinel: false,
                 is_up: true,
+                priority: None,
             }));
         }
         replicas
@@ -276,7 +281,13 @@ impl Reading {
         let mut reports = self.replicas();
         reports.extend(self.master());
         for address in self.announced.iter().cloned() {
-            reports.push(Report { address, id: None, is_sentinel: true, is_up: true });
+            reports.push(Report {
+                address,
+                id: None,
+                is_sentinel: true,
+                is_up: true,
+                priority: None,
+            });
         }
         reports.extend(self.monitors.iter().flat_map(Monitor::reports).cloned());
         reports

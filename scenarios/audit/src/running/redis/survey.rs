@@ -64,30 +64,33 @@ impl Survey {
             }
         }
         survey.choose_names();
-        for report in survey.reports.values().flatten() {
-            survey.check(target, report)?;
+        // Without any server, or without any of their Sentinels, all would be a guess.
+        for (report, mishap) in survey.unread() {
+            let has_read_peer = survey.readings().any(|it| it.is_sentinel() == report.is_sentinel);
+            if !has_read_peer && (report.is_up || mishap.is_of_login()) {
+                return Err(problem(target, report, mishap));
+            }
         }
         Ok(survey)
     }
 
-    /// Fails if a verdict without the reading of this member would be a guess.
-    fn check(&self, target: &Target, report: &Report) -> Result<(), Problem> {
-        let Err(mishap) = self.reading(&report.address) else { return Ok(()) };
-        let has_read_peer = self.readings().any(|it| it.is_sentinel() == report.is_sentinel);
-        if !mishap.is_fatal() && (has_read_peer || !report.is_up) {
-            return Ok(());
-        }
-        let noun = if report.is_sentinel { "Sentinel" } else { "member" };
-        let mut problem = mishap.problem(target);
-        problem.what = format!("{noun} {}: {}", report.address, problem.what);
-        if mishap.is_of_login() {
-            let hint = if report.is_sentinel { SENTINEL_LOGIN } else { SERVER_LOGIN };
-            problem.hint = Some(hint.to_owned());
-        } else if matches!(mishap, Mishap::UnknownName | Mishap::Unreachable(_)) {
-            problem.what.push_str(", although it is reported as up");
-            problem.hint = Some(OUT_OF_REACH.to_owned());
-        }
-        Err(problem)
+    /// The error for the first member that refuses the login.
+    pub(super) fn refused_login(&self, target: &Target) -> Option<Problem> {
+        let (report, mishap) = self.unread().find(|(_, mishap)| mishap.is_of_login())?;
+        Some(Problem { origin: target.origin(), ..problem(target, report, mishap) })
+    }
+
+    fn unread(&self) -> impl Iterator<Item = (&Report, &Mishap)> {
+        let reports = self.reports.values().flatten();
+        reports.filter_map(|report| Some((report, self.reading(&report.address).err()?)))
+    }
+
+    /// The `replica-priority` of a server, if the Sentinels that reach it agree.
+    pub(super) fn reported_priority(&self, server: &Address) -> Option<u32> {
+        let current = self.reports_on(server).filter(|report| report.is_up);
+        let mut priorities = current.filter_map(|report| report.priority);
+        let first = priorities.next()?;
+        priorities.all(|other| other == first).then_some(first)
     }
 
     /// The number of Sentinels that report a connection to the server with this name.
@@ -150,4 +153,19 @@ impl Survey {
     fn reports_on(&self, address: &Address) -> impl Iterator<Item = &Report> {
         self.reports.get(address).into_iter().flatten()
     }
+}
+
+/// The message for a member that another one has reported.
+fn problem(target: &Target, report: &Report, mishap: &Mishap) -> Problem {
+    let noun = if report.is_sentinel { "Sentinel" } else { "member" };
+    let mut problem = mishap.problem(target);
+    problem.what = format!("{noun} {}: {}", report.address, problem.what);
+    if mishap.is_of_login() {
+        let hint = if report.is_sentinel { SENTINEL_LOGIN } else { SERVER_LOGIN };
+        problem.hint = Some(hint.to_owned());
+    } else if matches!(mishap, Mishap::UnknownName | Mishap::Unreachable(_)) {
+        problem.what.push_str(", although it is reported as up");
+        problem.hint = Some(OUT_OF_REACH.to_owned());
+    }
+    problem
 }
