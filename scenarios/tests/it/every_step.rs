@@ -1,4 +1,4 @@
-//! An invariant declares the steps that it reads. With all other steps, its verdict is the same.
+//! An invariant declares the steps that it reads. With all other steps, its result is the same.
 
 use scenarios::family::JUDGED;
 use scenarios::{Scenario, randomized, run};
@@ -6,7 +6,9 @@ use sim_engine::{InvariantResult, Outcome, Recording, Status};
 
 use crate::selection::{is_protocol_selected, sample};
 
-/// More steps can exercise an invariant more often, so the counts are left out.
+/// These check a state at each step that they are shown, or at the first one after an interval.
+const COUNTING_STEPS: [&str; 3] = ["epoch-order", "lock-validity", "silence-is-noticed"];
+
 fn verdicts(outcome: &Outcome) -> Vec<(&'static str, Status, Option<&'static str>)> {
     let verdict = |result: &InvariantResult| {
         let status = Some(result.status()).filter(|status| *status != Status::NotExercised);
@@ -14,6 +16,13 @@ fn verdicts(outcome: &Outcome) -> Vec<(&'static str, Status, Option<&'static str
         (result.name, status.unwrap_or(Status::Held), limit)
     };
     outcome.invariants.iter().map(verdict).collect()
+}
+
+/// How often each invariant was exercised. A violation can be found some steps later.
+fn counts(outcome: &Outcome) -> Vec<(&'static str, u64)> {
+    let held = outcome.invariants.iter().filter(|result| result.violation.is_none());
+    let comparable = held.filter(|result| !COUNTING_STEPS.contains(&result.name));
+    comparable.map(|result| (result.name, result.exercised)).collect()
 }
 
 #[test]
@@ -33,6 +42,7 @@ fn sampled_runs_of_all_protocols_have_the_same_verdicts_with_every_step() {
             let with_all = prepared.with_every_step(seed);
             let context = format!("{} seed {seed} {mutant:?}", judged.scenario);
             assert_eq!(verdicts(&as_declared), verdicts(&with_all), "{context}");
+            assert_eq!(counts(&as_declared), counts(&with_all), "{context}");
         }
     }
 }
