@@ -70,6 +70,8 @@ pub struct Request<'a> {
     pub sets: &'a [String],
     /// True if pairs of failures are tried, too.
     pub has_pairs: bool,
+    /// True if the members whose state is unknown count as up, instead of down.
+    pub are_disputed_up: bool,
     /// `None` for the usual number.
     pub seeds: Option<Seeds>,
     /// It must have the protocols of the audited systems.
@@ -140,14 +142,11 @@ impl Audit {
             Input::Servers(snapshot) => snapshot.deployment()?,
         };
         defaults::complete(&mut deployment);
-        let mut studies = Studies::new(workers, request.registry);
-        let setup =
-            alternatives::decisive_setup(deployment, &changes, request.zones, &mut studies)?;
-        // Those trials have too few seeds for a finding.
-        studies.clear();
+        let setup = Setup::new(deployment, &changes, request)?;
         let failures = failures(&setup, request.has_pairs)?;
         progress.set_length(failures.len().try_into().unwrap_or(u64::MAX));
 
+        let mut studies = Studies::new(workers, request.registry);
         let mut reasons_by_study = BTreeMap::new();
         let mut names = BTreeSet::new();
         let mut findings = Vec::new();

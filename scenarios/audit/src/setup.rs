@@ -10,7 +10,7 @@ use super::case::Case;
 use super::change::Change;
 use super::deployment::{Address, Condition, Deployment, System};
 use super::failure::{self, Failure, Fault, Target};
-use super::{read, running};
+use super::{Request, alternatives, read, running};
 
 const LOOPBACK: &str = "127.0.0.1";
 
@@ -37,7 +37,7 @@ impl Setup {
     pub(super) fn new(
         deployment: Deployment,
         changes: &[Change],
-        zones: &[String],
+        request: &Request<'_>,
     ) -> Result<Self, Problem> {
         let mut contained = BTreeMap::new();
         for condition in &deployment.conditions {
@@ -63,8 +63,16 @@ impl Setup {
             ignores_barriers: false,
         };
         setup.apply(changes)?;
-        zones.iter().try_for_each(|text| setup.add_zone(text))?;
+        if request.are_disputed_up {
+            alternatives::start_disputed(&mut setup.deployment);
+            setup.find_barriers();
+        }
+        request.zones.iter().try_for_each(|text| setup.add_zone(text))?;
         setup.drop_settled_conditions(changes);
+        let losses = setup.failures_of_machines(Fault::Down);
+        for (system, barriers) in setup.deployment.systems.iter_mut().zip(&setup.barriers) {
+            running::mark_candidates(system, barriers, &losses, request.has_pairs);
+        }
         let gaps = running::conditions(setup.systems());
         setup.deployment.conditions.extend(gaps);
         setup.is_one_machine =
@@ -84,11 +92,15 @@ impl Setup {
             }
         }
         self.systems().iter().try_for_each(super::check)?;
+        self.find_barriers();
+        Ok(())
+    }
+
+    fn find_barriers(&mut self) {
         let barriers_of = |system: &System| {
             if self.ignores_barriers { Vec::new() } else { access::barriers(system) }
         };
         self.barriers = self.systems().iter().map(barriers_of).collect();
-        Ok(())
     }
 
     /// From now on, all processes can connect to each other.

@@ -69,11 +69,6 @@ impl Studies {
         Self { workers, registry, positions: BTreeMap::new(), all: Vec::new() }
     }
 
-    pub(super) fn clear(&mut self) {
-        self.positions.clear();
-        self.all.clear();
-    }
-
     /// Returns the position of the study of a case.
     pub(super) fn of(&mut self, case: &Case<'_>, seeds: Seeds) -> Result<usize, Problem> {
         if let Some(position) = self.positions.get(&case.shape) {

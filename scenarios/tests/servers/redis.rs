@@ -118,7 +118,10 @@ fn replicas_with_priority_0_are_not_promoted_although_config_is_hidden() {
     let audit = lab.audit(&address);
     assert!(audit.stops_without(&format!("{master}:{server}")));
     assert!(audit.verdict().starts_with('✕') && !audit.verdict().contains("provided"));
-    assert!(audit.0["remarks"].to_string().contains("default of `save` (`CONFIG` is refused)"));
+    let guess = "default of `save` (`CONFIG` is refused)";
+    assert!(!audit.0["remarks"].to_string().contains(guess));
+    let eligible = lab.audit(&format!("{address} --set replica-priority=1"));
+    assert!(eligible.0["remarks"].to_string().contains(guess));
 
     lab.kill(&format!("{master}-{server}"));
     wait_until("the failover is given up", || {
@@ -259,4 +262,47 @@ fn an_unread_replica_prevents_a_verdict_only_if_it_can_turn_it() {
     assert_eq!(lab.audit(&eligible(second)).0["passed"], true);
     let open = lab.audit(&eligible(third));
     assert!(open.verdict().starts_with('?') && open.verdict().contains("`maxclients`"));
+}
+
+#[test]
+fn a_master_tells_that_an_unread_replica_has_no_link() {
+    let mut lab = Lab::new("unread-link");
+    let (server, sentinel) = start_sentinels(&mut lab, "");
+    let [first, _, third] = HOSTS;
+    let address = format!("redis://{first}:{sentinel} -a {SECRET} --sentinel-password s-{SECRET}");
+    ask(&lab, third, server, &format!("-a {SECRET} CONFIG SET requirepass x masterauth x"));
+    let audit = format!("{address} --set min-replicas-to-write=0 --save saved.json");
+    lab.audit(&audit);
+    assert!(!lab.read("saved.json").contains("\"has_link\": false"));
+    ask(&lab, third, server, "-a x CLIENT KILL TYPE master");
+    lab.audit(&audit);
+    assert!(lab.read("saved.json").contains("\"has_link\": false"));
+}
+
+#[test]
+fn a_locked_sentinel_matters_only_if_the_others_cannot_use_it() {
+    let mut lab = Lab::new("locked-sentinel");
+    let (_, sentinel) = start_sentinels(&mut lab, "");
+    let [first, _, third] = HOSTS;
+    let address = format!("redis://{first}:{sentinel} -a {SECRET} --sentinel-password s-{SECRET}");
+    ask(&lab, third, sentinel, &format!("-a s-{SECRET} ACL SETUSER default resetpass >x"));
+    assert_eq!(lab.audit(&address).0["passed"], true);
+
+    ask(&lab, third, sentinel, "-a x CLIENT KILL TYPE normal");
+    wait_until("the others are locked out", || {
+        let list = format!("-a s-{SECRET} SENTINEL sentinels orders");
+        HOSTS[..2].iter().all(|host| ask(&lab, host, sentinel, &list).contains("s_down"))
+    });
+    assert!(lab.refusal(&format!("{address} {APART}")).contains("`--sentinel-password`"));
+}
+
+#[test]
+fn a_rejected_user_is_an_error_unless_the_default_user_tells_all() {
+    let mut lab = Lab::new("default-user");
+    let port = free_port();
+    start_server(&mut lab, HOSTS[0], port, "");
+    let address = format!("redis://nobody:{SECRET}@{}:{port}", HOSTS[0]);
+    assert!(lab.audit_as_is(&address).0["warnings"].to_string().contains("login of `--user`"));
+    ask(&lab, HOSTS[0], port, "ACL SETUSER default -config");
+    assert!(lab.refusal(&address).contains("rejects the user"));
 }

@@ -216,3 +216,31 @@ fn a_guessed_quorum_above_the_majority_prevents_a_failure() {
     }
     check(&Lab::new("quorum"), &with_disputed(file, 4, "no-answer"), "", "? undecided");
 }
+
+#[test]
+fn a_disputed_replica_does_not_matter_while_a_preferred_one_outlives_the_master() {
+    let lab = Lab::new("outranked");
+    let mut file = with_disputed(redis(4, 3), 2, "no-answer");
+    members(&mut file)[3]["settings"] = json!({"replica-priority": "1"});
+    check(&lab, &file, "", "? undecided");
+    members(&mut file)[2]["settings"] = json!({"replica-priority": "100"});
+    check(&lab, &file, "", PASSED);
+    check(&lab, &file, "--zone a=db1,db4", "? undecided");
+    check(&lab, &file, "--failures 2", "? undecided");
+}
+
+#[test]
+fn limits_are_judged_with_both_states_of_a_disputed_replica() {
+    let lab = Lab::new("disputed-limits");
+    let mut file = with_disputed(redis(4, 3), 3, "full");
+    check(&lab, &file, "--max-outage 1s", "✕ the outage");
+    // Beside its master, it keeps that one writable during a cut.
+    members(&mut file)[3]["settings"] = json!({"replica-priority": "0"});
+    let options = "--set min-replicas-to-write=1 --set min-replicas-max-lag=3 --set appendonly=yes \
+        --set confirm=replica-logins --set db1/host=a --set db4/host=a --max-loss 15s";
+    check(&lab, &file, options, "? undecided");
+    for (state, passes) in [("down", true), ("up", false)] {
+        let audit = check(&lab, &file, &format!("{options} --set db4:6379/state={state}"), PASSED);
+        assert_eq!(audit.0["passed"], passes, "{state}");
+    }
+}

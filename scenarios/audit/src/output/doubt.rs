@@ -19,7 +19,14 @@ impl Output<'_> {
         (is_outage_open || is_loss_open) && !fails_anyway
     }
 
-    /// True if it is undecided for lack of the settings of a member that has refused the login.
+    /// True if it fails, but perhaps only because members of unknown state count as down.
+    pub fn fails_without_disputed(&self) -> bool {
+        let mut processes = self.audit.setup.systems().iter().flat_map(|it| &it.processes);
+        let fails = !self.survives() || self.excessive_loss().is_some();
+        fails && self.is_undecided() && processes.any(|process| process.gaps.is_disputed)
+    }
+
+    /// True if it is undecided because of a member that has refused the login.
     pub fn needs_login(&self) -> bool {
         let guesses = running::guesses_without_login(self.audit.setup.systems());
         self.is_undecided() && guesses.iter().any(|condition| self.is_in_verdict(condition))
@@ -48,7 +55,11 @@ impl Output<'_> {
 
     /// Whether a guess about running servers can move the loss across its limit.
     pub(super) fn loss_depends_on(&self, condition: &Condition) -> bool {
-        let changes_loss = matches!(condition.supports(), Supports::Loss | Supports::OutageAndLoss);
+        let changes_loss = match condition.supports() {
+            Supports::Loss | Supports::OutageAndLoss => true,
+            Supports::Either => self.audit.setup.deployment.is_running,
+            Supports::Success | Supports::Failure | Supports::Outage => false,
+        };
         changes_loss && self.limits.loss.is_some()
     }
 

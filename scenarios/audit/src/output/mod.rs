@@ -106,7 +106,13 @@ impl Audit {
         let barriers = self.setup.barriers.iter().flatten();
         let unblamed = barriers.filter(|barrier| blamed.insert(&barrier.cure));
         let warnings = unblamed.map(|barrier| format!("{} {}.", barrier.sentence, barrier.cure));
-        warnings.chain(self.setup.deployment.warnings.iter().cloned()).collect()
+        let of_input = self.setup.deployment.warnings.iter().cloned();
+        // The brief text has only the first ones, and an unread member can explain many barriers.
+        if self.setup.deployment.is_running {
+            of_input.chain(warnings).collect()
+        } else {
+            warnings.chain(of_input).collect()
+        }
     }
 
     fn assumed(&self) -> Vec<String> {

@@ -137,12 +137,14 @@ impl Output<'_> {
     fn already_down(&self) -> Option<String> {
         let processes = self.audit.setup.systems().iter().flat_map(|system| &system.processes);
         let down = processes.filter(|process| process.is_down);
+        let is_guess = down.clone().any(|process| process.gaps.is_disputed);
         let down: BTreeSet<String> = down.map(|process| process.address.to_string()).collect();
         if down.is_empty() {
             return None;
         }
         let names = words::some_of(&Vec::from_iter(down), 5);
-        Some(format!("Already down, in addition to each failure: {names}."))
+        let state = if is_guess { "Counted as down" } else { "Already down" };
+        Some(format!("{state}, in addition to each failure: {names}."))
     }
 
     /// What the input cannot show.

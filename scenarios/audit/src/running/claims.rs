@@ -2,7 +2,6 @@
 
 use partitura::document::quoted;
 
-use super::obstacles::can_lead;
 use super::snapshot::{Group, Member, State};
 use crate::deployment::{Condition, Kind, Process, Supports, System};
 
@@ -36,10 +35,10 @@ impl Claim {
 
     /// `None` if it is known, confirmed, or without effect.
     pub(super) fn condition(self, system: &System) -> Option<Condition> {
-        let System { kind, name, processes, .. } = system;
+        let System { name, processes, .. } = system;
         let is_of_promotion = matches!(self, Self::RenamedCommands | Self::SentinelRights);
         let mut open = processes.iter().filter(|process| process.gaps.unconfirmed.contains(&self));
-        if !open.any(|it| !is_of_promotion || (!it.is_down && can_lead(*kind, it))) {
+        if !open.any(|it| !is_of_promotion || (!it.is_down && it.gaps.can_lead)) {
             return None;
         }
         // The present links are known, and only such a master needs new ones to take writes.

@@ -114,9 +114,12 @@ fn group(listed: &[Listed], readings: &[Result<Reading, Mishap>], peers: &[Strin
     let read = || readings.iter().flatten();
     let has_leader = read().any(|reading| !reading.lacks_leader());
     let voters = listed.iter().zip(readings).filter(|(member, _)| !member.is_learner);
-    let answering = voters.clone().filter(|(_, reading)| reading.is_ok()).count();
-    // A leader has a majority, so some of those that do not answer must be up.
-    let are_some_hidden = has_leader && 2 * answering <= voters.count();
+    let seen = voters.clone().filter(|(member, reading)| match reading {
+        Ok(_) => true,
+        Err(mishap) => *mishap != NO_QUORUM && peers.contains(&member.id),
+    });
+    // A leader has a majority, so some of the others must be up.
+    let are_some_hidden = has_leader && 2 * seen.count() <= voters.count();
     let mut members = Vec::new();
     for (entry, reading) in listed.iter().zip(readings) {
         let role = if entry.is_learner { Duty::Observer } else { Duty::Voter };

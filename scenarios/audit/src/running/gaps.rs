@@ -7,9 +7,8 @@ use serde::{Deserialize, Serialize};
 use sim_engine::VecMap;
 
 use super::claims::Claim;
-use super::obstacles::can_lead;
 use super::snapshot::{Duty, Member};
-use crate::deployment::{Address, Condition, Process, Role, Settings, Supports, System};
+use crate::deployment::{Address, Condition, Kind, Process, Role, Settings, Supports, System};
 
 /// What is unknown about a running process. `--set` supplies it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -17,7 +16,9 @@ pub(crate) struct Gaps {
     /// The essential options that were not read, with what stands in for each.
     pub(crate) unread: BTreeMap<&'static str, Guess>,
     pub(super) cause: Option<Cause>,
-    /// True if it does not answer the audit, although other members report it as up.
+    /// True if it is a master of Redis, or if a failover can choose it.
+    pub(super) can_lead: bool,
+    /// True if it is unread, and the other members do not show that it is down.
     pub(crate) is_disputed: bool,
     /// True if `INFO` shows that its unread `min-replicas-to-write` is above 0.
     pub(super) needs_replicas: bool,
@@ -63,8 +64,15 @@ impl Cause {
     }
 }
 
-/// Names a member that runs, but has told nothing.
-pub(super) fn unread_warning(member: &Member) -> Option<String> {
+/// Names a member that runs, but has not admitted the audit.
+pub(super) fn admission_warning(member: &Member) -> Option<String> {
+    if member.rejects_user {
+        let option = if member.role == Duty::Sentinel { "--sentinel-user" } else { "--user" };
+        let address = &member.address;
+        return Some(format!(
+            "{address} rejects the login of `{option}`, and was read without it."
+        ));
+    }
     let cause = member.unread?;
     let hint = match (cause, &member.role) {
         (Cause::Certificate, _) => "check `--cacert` and `--sni`",
@@ -113,23 +121,20 @@ pub(super) fn fill_gaps(system: &mut System) {
 /// What another value of an unread option can change; `None` for nothing.
 fn stake(option: &str, process: &Process, system: &System) -> Option<Supports> {
     const SLOTS: usize = 16_384;
+    const OF_MASTERS: [&str; 5] =
+        ["save", "appendonly", "replica-priority", "min-replicas-to-write", "min-replicas-max-lag"];
     let has_aof = process.settings.get("appendonly").is_some_and(|value| value == "yes");
     let needs_replicas = process.number("min-replicas-to-write") > Some(0);
     Some(match option {
         // An ensemble has only unread timeouts, and loses no acknowledged write.
         _ if system.kind.is_ensemble() => Supports::Outage,
+        _ if OF_MASTERS.contains(&option) && !process.gaps.can_lead => return None,
         "save" if has_aof => return None,
         "min-replicas-max-lag" if !needs_replicas => return None,
         "save" | "appendonly" | "min-replicas-max-lag" => Supports::Loss,
         "down-after-milliseconds" | "cluster-node-timeout" => Supports::OutageAndLoss,
-        "min-replicas-to-write" if !can_lead(system.kind, process) => return None,
         "min-replicas-to-write" | "replica-priority" => Supports::Success,
-        "quorum" => {
-            // A failover needs the votes of a majority anyway, so a lower quorum does not help.
-            let sentinels = system.processes.iter().filter(|it| it.role == Role::Sentinel);
-            let majority = u64::try_from(sentinels.count() / 2 + 1).ok();
-            if process.number(option) <= majority { Supports::Success } else { Supports::Either }
-        }
+        "quorum" => stake_of_quorum(process, system),
         "cluster-require-full-coverage" => {
             // One stopped shard fails the audit, whether or not the others stop with it.
             let ranges = system.processes.iter().flat_map(Process::slots);
@@ -138,6 +143,25 @@ fn stake(option: &str, process: &Process, system: &System) -> Option<Supports> {
         }
         _ => Supports::Either,
     })
+}
+
+/// The quorum of a Sentinel decides whether it begins a failover, but not whether it votes.
+fn stake_of_quorum(sentinel: &Process, system: &System) -> Supports {
+    let sentinels = || system.processes.iter().filter(|it| it.role == Role::Sentinel);
+    let majority = sentinels().count() / 2 + 1;
+    // A failover needs the votes of a majority anyway, so a lower quorum does not help.
+    let is_low = |process: &Process| process.number("quorum") <= u64::try_from(majority).ok();
+    let can_begin = |process: &&Process| {
+        process.gaps.cause.is_none() && is_low(process) && process.access.unreached.is_empty()
+    };
+    if sentinels().filter(can_begin).count() >= majority {
+        // Each majority that survives has one of those.
+        Supports::Outage
+    } else if is_low(sentinel) {
+        Supports::Success
+    } else {
+        Supports::Either
+    }
 }
 
 /// The options that were not read for one cause, and their processes.
@@ -149,7 +173,7 @@ struct Unread<'a> {
 
 /// Processes with the same gaps share a condition.
 pub(crate) fn conditions(systems: &[System]) -> Vec<Condition> {
-    let mut conditions = of_disputed(systems);
+    let mut conditions = of_disputed(systems, |_| true);
     for system in systems {
         conditions.extend(Claim::ALL.into_iter().filter_map(|claim| claim.condition(system)));
     }
@@ -159,7 +183,8 @@ pub(crate) fn conditions(systems: &[System]) -> Vec<Condition> {
 
 /// The conditions that are due to a refused login.
 pub(crate) fn guesses_without_login(systems: &[System]) -> Vec<Condition> {
-    of_settings(systems, |cause| cause == Cause::LoginRefused)
+    let is_wanted = |cause| cause == Cause::LoginRefused;
+    [of_disputed(systems, is_wanted), of_settings(systems, is_wanted)].concat()
 }
 
 fn processes(systems: &[System]) -> impl Iterator<Item = (&System, &Process)> {
@@ -197,33 +222,49 @@ fn of_settings(systems: &[System], is_wanted: fn(Cause) -> bool) -> Vec<Conditio
     conditions
 }
 
-fn of_disputed(systems: &[System]) -> Vec<Condition> {
-    let mut disputed: VecMap<Cause, (BTreeSet<&Address>, bool)> = VecMap::new();
+/// The members that count as down for one cause.
+#[derive(Default)]
+struct Disputed<'a> {
+    addresses: BTreeSet<&'a Address>,
+    /// True if the result can be worse with one of them than without it.
+    can_harm: bool,
+}
+
+fn of_disputed(systems: &[System], is_wanted: fn(Cause) -> bool) -> Vec<Condition> {
+    let mut disputed: VecMap<Cause, Disputed<'_>> = VecMap::new();
     for (system, process) in processes(systems).filter(|(_, process)| process.gaps.is_disputed) {
-        let cause = process.gaps.cause.unwrap_or(Cause::NoAnswer);
-        let (addresses, can_any_lead) = disputed.entry(cause).or_default();
-        addresses.insert(&process.address);
-        *can_any_lead |= can_lead(system.kind, process);
+        let group = disputed.entry(process.gaps.cause.unwrap_or(Cause::NoAnswer)).or_default();
+        group.addresses.insert(&process.address);
+        // A master may refuse writes. A replica may let a cut-off master accept them.
+        let master = process.master().and_then(|address| system.find(address));
+        let is_counted = master.is_some_and(|it| it.number("min-replicas-to-write") > Some(0));
+        group.can_harm |= process.gaps.can_lead || is_counted;
     }
-    let mut conditions = Vec::new();
-    for (cause, (addresses, can_any_lead)) in disputed {
-        let first = addresses.first().expect("a process has this cause");
-        let subject = subject(&addresses, ["is", "are"]);
-        let why = cause.clause();
-        let clause = format!("{subject} down ({why}, but other members report no failure)");
-        let cure = if cause == Cause::NoAnswer {
-            format!(
-                "otherwise audit from a host that reaches all, or add `--set {first}/state=up`; \
-                 a forwarded port reaches only one member, and `state=down` confirms a failure"
-            )
+    let is_zookeeper = systems.iter().any(|system| system.kind == Kind::ZooKeeper);
+    let wanted = disputed.into_iter().filter(|(cause, _)| is_wanted(*cause));
+    wanted.map(|(cause, group)| group.condition(cause, is_zookeeper)).collect()
+}
+
+impl Disputed<'_> {
+    fn condition(&self, cause: Cause, is_zookeeper: bool) -> Condition {
+        let first = self.addresses.first().expect("a process has this cause");
+        let up = format!("`--set {first}/state=up`");
+        let (why, cure) = if cause != Cause::NoAnswer {
+            (cause.clause(), format!("remove that cause, or add {up} or `state=down`"))
+        } else if is_zookeeper {
+            let cure = format!("add {up} or `state=down`; the leader can tell if it allows `mntr`");
+            (cause.clause(), cure)
         } else {
-            format!("remove that cause, or add `--set {first}/state=up` or `state=down`")
+            let cure = format!(
+                "otherwise audit from a host that reaches all, or add {up}; \
+                 a forwarded port reaches only one member, and `state=down` confirms a failure"
+            );
+            ("no answer, but other members report no failure", cure)
         };
-        // A master that runs but takes no writes is worse than one that is down.
-        let supports = if can_any_lead { Supports::Either } else { Supports::Failure };
-        conditions.push(Condition::Unshown { clause, cure, supports });
+        let subject = subject(&self.addresses, ["is", "are"]);
+        let supports = if self.can_harm { Supports::Either } else { Supports::Failure };
+        Condition::Unshown { clause: format!("{subject} down ({why})"), cure, supports }
     }
-    conditions
 }
 
 /// One address or the number of processes, with the verb in singular or plural.

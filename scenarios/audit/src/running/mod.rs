@@ -4,6 +4,7 @@
 //! as a [`Snapshot`]. That has no secrets, and is what `--save` writes. Only `connection` touches
 //! the network. A reply can quote a password, so no message contains the text of a reply.
 
+mod candidates;
 mod claims;
 mod connection;
 mod etcd;
@@ -15,6 +16,7 @@ mod target;
 mod tls;
 mod zookeeper;
 
+pub(crate) use candidates::mark_candidates;
 pub(crate) use claims::Claim;
 pub(crate) use gaps::{Gaps, conditions, guesses_without_login};
 pub(crate) use obstacles::Obstacle;

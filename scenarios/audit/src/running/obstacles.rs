@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::redis::Right;
 use super::snapshot::Member;
-use crate::deployment::{Address, Kind, Process, Role, System};
+use crate::deployment::{Address, Kind, Process, System};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -57,24 +57,15 @@ impl Obstacle {
     }
 }
 
-/// True for a master of Redis, and for a replica whose settings let a failover choose it.
-pub(super) fn can_lead(kind: Kind, process: &Process) -> bool {
-    match process.role {
-        Role::Master { .. } => true,
-        Role::Replica { .. } => configured_priority(kind, process).is_some(),
-        Role::Sentinel | Role::Voter | Role::Observer => false,
-    }
-}
-
 /// The lowest one wins a failover; `None` is never chosen.
-fn priority(kind: Kind, replica: &Process) -> Option<u64> {
+pub(super) fn priority(kind: Kind, replica: &Process) -> Option<u64> {
     if replica.is_down || replica.access.has_broken_link {
         return None;
     }
     configured_priority(kind, replica)
 }
 
-fn configured_priority(kind: Kind, replica: &Process) -> Option<u64> {
+pub(super) fn configured_priority(kind: Kind, replica: &Process) -> Option<u64> {
     let abstains = replica.settings.get(Obstacle::CLUSTER_OPTION).is_some_and(|it| it == "yes");
     if kind == Kind::Replication || abstains {
         return None;

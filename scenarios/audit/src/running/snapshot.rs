@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::claims;
 use super::connection::Mishap;
-use super::gaps::{Cause, Gaps, fill_gaps, unread_warning};
+use super::gaps::{Cause, Gaps, admission_warning, fill_gaps};
 use super::obstacles::{self, Obstacle};
 use crate::deployment::{
     Address, Condition, Deployment, Kind, Process, Role, Settings, System, Version,
@@ -76,6 +76,9 @@ pub(super) struct Member {
     /// True if it is known whether its ACL lets the Sentinels promote it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) shows_sentinel_rights: bool,
+    /// True if it has rejected the given user, and its default user has told all.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) rejects_user: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) obstacle: Option<Obstacle>,
 }
@@ -102,7 +105,7 @@ pub(super) enum State {
     #[default]
     Up,
     Down,
-    /// It does not answer the audit, but no other member reports a failure. It counts as down.
+    /// It is unread, and the other members do not show that it is down. It counts as down.
     Disputed,
 }
 
@@ -271,7 +274,7 @@ impl Group {
             deployment.stopped.push(name.clone());
         }
         // A Sentinel can be a member of several groups.
-        for warning in self.members.iter().filter_map(unread_warning) {
+        for warning in self.members.iter().filter_map(admission_warning) {
             if !deployment.warnings.contains(&warning) {
                 deployment.warnings.push(warning);
             }
@@ -298,7 +301,7 @@ impl Member {
         }
         // No process has a connection to or from one that is down.
         let is_up = |address: &String| {
-            members.iter().any(|other| other.address == *address && other.state == State::Up)
+            members.iter().any(|other| other.address == *address && other.state != State::Down)
         };
         let mut access = self.logins.as_ref().map(Logins::access).unwrap_or_default();
         for other in self.unreached.iter().filter(|other| self.state == State::Up && is_up(other)) {

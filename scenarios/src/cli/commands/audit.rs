@@ -173,22 +173,27 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
     }
     let input = snapshot.as_ref().map_or(Input::Files(paths), Input::Servers);
     advice::before_long_work();
-    let style = ProgressStyle::with_template("{bar:32} {pos} of {len} failures {msg}");
-    let bar =
-        progress::add(ProgressBar::no_length()).with_style(style.expect("the template is valid"));
     let has_pairs = arguments.failures == 2;
     let registry = crate::registry::shipped();
-    let request = Request { input, zones, sets, has_pairs, seeds, registry };
-    let audit = Audit::run(&request, Workers::new(arguments.jobs), &bar);
-    bar.finish_and_clear();
-    let _language = translations.enter_command("audit", None);
-    let output = Output {
+    let request =
+        Request { input, zones, sets, has_pairs, are_disputed_up: false, seeds, registry };
+    let audit = simulate(&request, arguments.jobs)?;
+    let with_disputed;
+    let mut output = Output {
         language_of: &|scenario| translations.enter(Some(&Scenario::from(scenario.clone()))),
-        audit: &audit.map_err(wrapped)?,
+        audit: &audit,
         limits: Limits { outage: arguments.max_outage, loss: arguments.max_loss },
         folder: &folder,
         missing_files: arguments.no_files.then(|| command(arguments, target.as_ref())),
     };
+    // A failure is certain if it also occurs with all members that may be running.
+    if output.fails_without_disputed() {
+        with_disputed = simulate(&Request { are_disputed_up: true, ..request }, arguments.jobs)?;
+        if exit_code(&Output { audit: &with_disputed, missing_files: None, ..output }) == UNMET {
+            output.audit = &with_disputed;
+        }
+    }
+    let _language = translations.enter_command("audit", None);
     if let Some(problem) = refused_login {
         if output.needs_login() {
             return Err(wrapped(problem.clone()));
@@ -200,14 +205,26 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
         Format::Text => output.text(arguments.detail == Detail::Full),
         Format::Json => output.json(),
     };
-    let code = if output.passes() {
+    Ok(Answer { out, code: exit_code(&output), ..Answer::default() })
+}
+
+fn simulate(request: &Request<'_>, jobs: Option<u16>) -> Result<Audit, Problem> {
+    let style = ProgressStyle::with_template("{bar:32} {pos} of {len} failures {msg}");
+    let bar =
+        progress::add(ProgressBar::no_length()).with_style(style.expect("the template is valid"));
+    let audit = Audit::run(request, Workers::new(jobs), &bar);
+    bar.finish_and_clear();
+    audit.map_err(wrapped)
+}
+
+fn exit_code(output: &Output<'_>) -> u8 {
+    if output.passes() {
         MET
     } else if output.is_undecided() {
         UNDECIDED
     } else {
         UNMET
-    };
-    Ok(Answer { out, code, ..Answer::default() })
+    }
 }
 
 /// The running system that the arguments name; `None` if they are files.

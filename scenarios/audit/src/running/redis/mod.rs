@@ -124,11 +124,15 @@ impl Describer<'_> {
                 let unreached = watched.difference(&reached).filter(|other| *other != address);
                 member.unreached = unreached.map(Address::to_string).collect();
                 member.is_in_container = survey.reading(address).is_ok_and(is_in_container);
+                member.rejects_user = survey.reading(address).is_ok_and(|it| it.rejects_user);
             } else if let Err(mishap) = survey.reading(address) {
                 let is_reported_up = survey.is_reported_up(address);
                 member.set_unread(mishap, is_reported_up);
-                // It refuses the Sentinels that were read, so nothing shows that it accepts any.
-                if mishap.is_refusal() && !is_reported_up {
+                if mishap.is_of_login() && !is_reported_up {
+                    // The others cannot log in to it either, but it may get their votes.
+                    member.state = State::Disputed;
+                } else if mishap.is_refusal() && !is_reported_up {
+                    // It refuses the Sentinels that were read; nothing shows that it accepts any.
                     let others = sentinels.iter().filter(|other| *other != address);
                     member.unreached = others.map(Address::to_string).collect();
                 }
@@ -184,6 +188,10 @@ impl Describer<'_> {
             Ok(Some(link)) if self.survey.reading(&link.address).is_err() => link.is_up,
             Ok(Some(link)) => link.is_up && self.survey.name(&link.address) == *master,
             Ok(None) => false,
+            Err(mishap) if mishap.is_refusal() || self.survey.is_reported_up(replica) => {
+                self.survey.may_feed(master, replica)
+            }
+            // It is down, and connects when it starts.
             Err(_) => true,
         };
         Duty::Replica { master: master.to_string(), has_link }
@@ -249,6 +257,7 @@ impl Describer<'_> {
             }
         };
         member.is_in_container = is_in_container(reading);
+        member.rejects_user = reading.rejects_user;
         member.has_renamed_commands = reading.has_renamed_commands;
         member.logins = self.numbers.logins(reading);
         member.obstacle = reading.write_obstacle();

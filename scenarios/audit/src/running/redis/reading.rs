@@ -25,6 +25,7 @@ const NO_MASTERS: Mishap = Mishap::Refuses(
 );
 
 /// It has no `Debug`, because its settings contain passwords.
+#[expect(clippy::struct_excessive_bools, reason = "each one comes from another reply")]
 pub(super) struct Reading {
     pub(super) address: Address,
     info: Record,
@@ -34,6 +35,8 @@ pub(super) struct Reading {
     /// The user of each Sentinel that `CLIENT LIST` shows.
     pub(super) sentinel_users: Vec<String>,
     pub(super) has_renamed_commands: bool,
+    /// True if it has rejected the given user, and was read as its default user.
+    pub(super) rejects_user: bool,
     /// The table of a cluster node, and whether that node serves clients.
     pub(super) nodes: Vec<Node>,
     pub(super) is_cluster_down: bool,
@@ -94,6 +97,7 @@ impl Reading {
             users: None,
             sentinel_users: Vec::new(),
             has_renamed_commands: false,
+            rejects_user: false,
             nodes: Vec::new(),
             is_cluster_down: false,
             monitors: Vec::new(),
@@ -105,9 +109,8 @@ impl Reading {
         }
         // An open Sentinel need not have the user of the servers, nor an open server theirs.
         let own = if reading.is_sentinel() { &target.sentinel_login } else { &target.login };
-        if client.is_rejected && own.as_ref().is_some_and(|login| login.user.is_some()) {
-            return Err(Mishap::WrongPassword);
-        }
+        reading.rejects_user =
+            client.is_rejected && own.as_ref().is_some_and(|login| login.user.is_some());
         if reading.is_sentinel() {
             reading.read_monitors(&mut client)?;
             return Ok(reading);
@@ -115,6 +118,9 @@ impl Reading {
         reading.config = client.call(&["CONFIG", "GET", "*"])?.record();
         let users = client.call(&["ACL", "LIST"])?.items();
         reading.users = users.map(|lines| lines.iter().filter_map(Reply::text).collect());
+        if reading.rejects_user && (reading.config.is_none() || reading.users.is_none()) {
+            return Err(Mishap::WrongPassword);
+        }
         if reading.field("cluster_enabled") == "1" {
             reading.read_cluster(&mut client)?;
             return Ok(reading);
@@ -144,8 +150,9 @@ impl Reading {
     }
 
     fn read_monitors(&mut self, client: &mut Client) -> Result<(), Mishap> {
+        let refusal = if self.rejects_user { Mishap::WrongPassword } else { NO_MASTERS };
         let mut records = |words: &[&str]| -> Result<Vec<Record>, Mishap> {
-            let items = client.call(words)?.items().ok_or(NO_MASTERS)?;
+            let items = client.call(words)?.items().ok_or_else(|| refusal.clone())?;
             Ok(items.into_iter().filter_map(Reply::record).collect())
         };
         for fields in records(&["SENTINEL", "MASTERS"])? {

@@ -9,6 +9,7 @@ use sim_engine::VecMap;
 use super::reading::{Expected, Monitor, Reading, Report};
 use crate::deployment::Address;
 use crate::running::connection::Mishap;
+use crate::running::gaps::Cause;
 use crate::running::target::Target;
 use crate::running::{MEMBERS_MAX, in_parallel, too_many_members};
 
@@ -91,6 +92,22 @@ impl Survey {
         let mut priorities = current.filter_map(|report| report.priority);
         let first = priorities.next()?;
         priorities.all(|other| other == first).then_some(first)
+    }
+
+    /// False if the master has no link that can be that of an unread replica.
+    pub(super) fn may_feed(&self, master: &Address, replica: &Address) -> bool {
+        let Ok(links) = self.reading(master).map(Reading::replicas) else { return true };
+        if links.iter().any(|link| link.address == *replica) {
+            return true;
+        }
+        // A master can know its replicas by other addresses, so the links are counted.
+        let uplinks = self.readings().filter_map(Reading::master);
+        let of_read = uplinks.filter(|it| it.is_up && self.name(&it.address) == *master).count();
+        let is_running = |link: &&Report| {
+            self.reading(&link.address).is_err_and(|mishap| mishap.cause() != Cause::NoAnswer)
+        };
+        let of_other_unread = links.iter().filter(is_running).count();
+        links.len() > of_read + of_other_unread
     }
 
     /// The number of Sentinels that report a connection to the server with this name.
