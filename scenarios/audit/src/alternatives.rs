@@ -2,15 +2,35 @@
 
 use std::collections::BTreeSet;
 
+use indicatif::ProgressBar;
 use partitura::Problem;
+use partitura::sweep::Workers;
 
-use crate::access;
 use crate::case::Case;
 use crate::deployment::{Deployment, System, Version};
 use crate::effect::Writes;
 use crate::failure::Fault;
 use crate::setup::Setup;
 use crate::study::{Seeds, Studies};
+use crate::{Audit, Request, access};
+
+/// How the members of unknown state count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Disputed {
+    Down,
+    Up,
+}
+
+impl Audit {
+    /// As [`Audit::run`], but the members of unknown state count as up instead of down.
+    pub fn run_with_disputed(
+        request: &Request<'_>,
+        workers: Workers,
+        progress: &ProgressBar,
+    ) -> Result<Self, Problem> {
+        Self::run_with(request, Disputed::Up, workers, progress)
+    }
+}
 
 /// Counts the disputed members as up, and says so.
 pub(super) fn start_disputed(deployment: &mut Deployment) {

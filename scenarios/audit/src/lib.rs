@@ -42,6 +42,7 @@ use reports::sort::Sort;
 
 use access::{Barrier, Purpose};
 use advice::Plan;
+use alternatives::Disputed;
 use case::Case;
 use change::Change;
 use deployment::{Address, Condition, Kind, Process, Role, System};
@@ -70,8 +71,6 @@ pub struct Request<'a> {
     pub sets: &'a [String],
     /// True if pairs of failures are tried, too.
     pub has_pairs: bool,
-    /// True if the members whose state is unknown count as up, instead of down.
-    pub are_disputed_up: bool,
     /// `None` for the usual number.
     pub seeds: Option<Seeds>,
     /// It must have the protocols of the audited systems.
@@ -135,6 +134,15 @@ impl Audit {
         workers: Workers,
         progress: &ProgressBar,
     ) -> Result<Self, Problem> {
+        Self::run_with(request, Disputed::Down, workers, progress)
+    }
+
+    fn run_with(
+        request: &Request<'_>,
+        disputed: Disputed,
+        workers: Workers,
+        progress: &ProgressBar,
+    ) -> Result<Self, Problem> {
         let changes = request.sets.iter().map(|text| Change::parse(text));
         let changes: Vec<Change> = changes.collect::<Result<_, _>>()?;
         let mut deployment = match request.input {
@@ -142,7 +150,7 @@ impl Audit {
             Input::Servers(snapshot) => snapshot.deployment()?,
         };
         defaults::complete(&mut deployment);
-        let setup = Setup::new(deployment, &changes, request)?;
+        let setup = Setup::new(deployment, &changes, request, disputed)?;
         let failures = failures(&setup, request.has_pairs)?;
         progress.set_length(failures.len().try_into().unwrap_or(u64::MAX));
 

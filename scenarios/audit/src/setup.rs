@@ -6,11 +6,12 @@ use partitura::Problem;
 use partitura::document::suggest;
 
 use super::access::{self, Barrier};
+use super::alternatives::{self, Disputed};
 use super::case::Case;
 use super::change::Change;
 use super::deployment::{Address, Condition, Deployment, System};
 use super::failure::{self, Failure, Fault, Target};
-use super::{Request, alternatives, read, running};
+use super::{Request, read, running};
 
 const LOOPBACK: &str = "127.0.0.1";
 
@@ -38,6 +39,7 @@ impl Setup {
         deployment: Deployment,
         changes: &[Change],
         request: &Request<'_>,
+        disputed: Disputed,
     ) -> Result<Self, Problem> {
         let mut contained = BTreeMap::new();
         for condition in &deployment.conditions {
@@ -63,7 +65,7 @@ impl Setup {
             ignores_barriers: false,
         };
         setup.apply(changes)?;
-        if request.are_disputed_up {
+        if disputed == Disputed::Up {
             alternatives::start_disputed(&mut setup.deployment);
             setup.find_barriers();
         }

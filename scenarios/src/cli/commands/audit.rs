@@ -175,9 +175,9 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
     advice::before_long_work();
     let has_pairs = arguments.failures == 2;
     let registry = crate::registry::shipped();
-    let request =
-        Request { input, zones, sets, has_pairs, are_disputed_up: false, seeds, registry };
-    let audit = simulate(&request, arguments.jobs)?;
+    let request = Request { input, zones, sets, has_pairs, seeds, registry };
+    let workers = || Workers::new(arguments.jobs);
+    let audit = with_progress(|bar| Audit::run(&request, workers(), bar))?;
     let with_disputed;
     let mut output = Output {
         language_of: &|scenario| translations.enter(Some(&Scenario::from(scenario.clone()))),
@@ -188,7 +188,7 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
     };
     // A failure is certain if it also occurs with all members that may be running.
     if output.fails_without_disputed() {
-        with_disputed = simulate(&Request { are_disputed_up: true, ..request }, arguments.jobs)?;
+        with_disputed = with_progress(|bar| Audit::run_with_disputed(&request, workers(), bar))?;
         if exit_code(&Output { audit: &with_disputed, missing_files: None, ..output }) == UNMET {
             output.audit = &with_disputed;
         }
@@ -208,11 +208,11 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
     Ok(Answer { out, code: exit_code(&output), ..Answer::default() })
 }
 
-fn simulate(request: &Request<'_>, jobs: Option<u16>) -> Result<Audit, Problem> {
+fn with_progress(run: impl Fn(&ProgressBar) -> Result<Audit, Problem>) -> Result<Audit, Problem> {
     let style = ProgressStyle::with_template("{bar:32} {pos} of {len} failures {msg}");
     let bar =
         progress::add(ProgressBar::no_length()).with_style(style.expect("the template is valid"));
-    let audit = Audit::run(request, Workers::new(jobs), &bar);
+    let audit = run(&bar);
     bar.finish_and_clear();
     audit.map_err(wrapped)
 }
