@@ -301,7 +301,7 @@ fn a_rejected_user_is_an_error_unless_the_default_user_tells_all() {
     let mut lab = Lab::new("default-user");
     let port = free_port();
     start_server(&mut lab, HOSTS[0], port, "");
-    let address = format!("redis://nobody:{SECRET}@{}:{port}", HOSTS[0]);
+    let address = format!("redis://unknown:{SECRET}@{}:{port}", HOSTS[0]);
     assert!(lab.audit_as_is(&address).0["warnings"].to_string().contains("login of `--user`"));
     ask(&lab, HOSTS[0], port, "ACL SETUSER default -config");
     assert!(lab.refusal(&address).contains("rejects the user"));

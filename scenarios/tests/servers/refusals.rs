@@ -161,16 +161,11 @@ fn a_learner_that_serves_no_login_does_not_end_the_audit() {
 }
 
 /// A ZooKeeper with the id 1, which lists itself and the others.
-fn mock_zookeeper(
-    mode: &'static str,
-    mntr: &'static str,
-    others: &[&str],
-    election: u16,
-) -> String {
+fn mock_zookeeper(mode: &'static str, mntr: &'static str, others: &[&str]) -> String {
     let own = format!("tickTime=2000\nserverId=1\nserver.1=127.0.0.1:1:2;{}", free_port());
     let mut conf = vec![own];
     for (address, id) in others.iter().zip(2_u8..) {
-        conf.push(format!("server.{id}=127.0.0.1:1:{election};{address}"));
+        conf.push(format!("server.{id}=127.0.0.1:1:2;{address}"));
     }
     let shows_conf = !others.is_empty();
     mock(move |request| match request.trim() {
@@ -184,25 +179,18 @@ fn mock_zookeeper(
 #[test]
 fn the_others_tell_whether_a_zookeeper_without_an_answer_is_up() {
     let lab = Lab::new("silent-voter");
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let open = listener.local_addr().unwrap().port();
-    let closed = free_port();
-    let follower = mock_zookeeper("follower", "", &[], closed);
+    let follower = mock_zookeeper("follower", "", &[]);
     let refusing = format!("127.0.0.1:{}", free_port());
-    let also_refusing = format!("127.0.0.1:{}", free_port());
     let closing = mock(|_| String::new());
-    for (mode, mntr, second, third, election, expected) in [
-        ("leader", "zk_synced_followers\t2", &follower, &refusing, closed, "up"),
-        ("leader", "zk_synced_followers\t2", &follower, &closing, closed, "up"),
-        ("leader", "zk_synced_followers\t1", &follower, &refusing, open, "down"),
-        ("leader", "zk_synced_followers\t1", &closing, &refusing, closed, "disputed"),
-        ("leader", "mntr is not in the whitelist", &follower, &refusing, open, "disputed"),
-        ("leader", "mntr is not in the whitelist", &follower, &closing, closed, "disputed"),
-        ("leader", "mntr is not in the whitelist", &follower, &refusing, closed, "down"),
-        ("leader", "mntr is not in the whitelist", &also_refusing, &refusing, closed, "disputed"),
-        ("follower", "", &follower, &refusing, closed, "up"),
+    for (mode, mntr, second, third, expected) in [
+        ("leader", "zk_synced_followers\t2", &follower, &refusing, "up"),
+        ("leader", "zk_synced_followers\t2", &follower, &closing, "up"),
+        ("leader", "zk_synced_followers\t1", &follower, &refusing, "down"),
+        ("leader", "zk_synced_followers\t1", &closing, &refusing, "disputed"),
+        ("leader", "mntr is not in the whitelist", &follower, &refusing, "disputed"),
+        ("follower", "", &follower, &refusing, "up"),
     ] {
-        let first = mock_zookeeper(mode, mntr, &[second.as_str(), third.as_str()], election);
+        let first = mock_zookeeper(mode, mntr, &[second.as_str(), third.as_str()]);
         lab.audit_as_is(&format!("zookeeper://{first} --save saved.json"));
         let saved: serde_json::Value = lab.read("saved.json").parse().unwrap();
         assert_eq!(saved["systems"][0]["members"][2]["state"], expected, "{mode}: {mntr}");

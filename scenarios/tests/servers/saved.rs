@@ -244,3 +244,13 @@ fn limits_are_judged_with_both_states_of_a_disputed_replica() {
         assert_eq!(audit.0["passed"], passes, "{state}");
     }
 }
+
+#[test]
+fn a_disputed_replica_does_not_matter_if_no_sentinel_can_use_it() {
+    let lab = Lab::new("unmonitored");
+    let mut file = with_disputed(redis(3, 3), 2, "busy");
+    for (sentinel, expected) in [(3, "? undecided"), (4, "? undecided"), (5, PASSED)] {
+        members(&mut file)[sentinel]["unreached"] = json!(["db3:6379"]);
+        check(&lab, &file, "", expected);
+    }
+}

@@ -211,7 +211,7 @@ pub(super) fn ips_of(host: &str) -> Vec<IpAddr> {
 }
 
 /// Tries the IP addresses of a name, with equal shares of the time.
-pub(super) fn connected(address: &Address, timeout: Duration) -> Result<TcpStream, Mishap> {
+fn connected(address: &Address, timeout: Duration) -> Result<TcpStream, Mishap> {
     const TRIED_MAX: u32 = 4;
     let resolved = (address.host.as_str(), address.port).to_socket_addrs();
     let numbered: Vec<_> =

@@ -79,10 +79,10 @@ pub(super) fn admission_warning(member: &Member) -> Option<String> {
         (Cause::Full, _) => "close connections or raise that limit",
         (Cause::Busy, _) => "audit again when its script has ended",
         (Cause::LoginRefused, Duty::Sentinel) => {
-            "check `--sentinel-password`, `--sentinel-user` and the rights of that user"
+            "check `--sentinel-password`, `--sentinel-user`, its rights, and `protected-mode`"
         }
         (Cause::LoginRefused, Duty::Master { .. } | Duty::Replica { .. }) => {
-            "check `--password`, `--user` and the rights of that user"
+            "check `--password`, `--user`, its rights, and `protected-mode`"
         }
         _ => return None,
     };
@@ -224,14 +224,14 @@ fn of_settings(systems: &[System], is_wanted: fn(Cause) -> bool) -> Vec<Conditio
 
 /// The members that count as down for one cause.
 #[derive(Default)]
-struct Disputed<'a> {
+struct CountedDown<'a> {
     addresses: BTreeSet<&'a Address>,
     /// True if the result can be worse with one of them than without it.
     can_harm: bool,
 }
 
 fn of_disputed(systems: &[System], is_wanted: fn(Cause) -> bool) -> Vec<Condition> {
-    let mut disputed: VecMap<Cause, Disputed<'_>> = VecMap::new();
+    let mut disputed: VecMap<Cause, CountedDown<'_>> = VecMap::new();
     for (system, process) in processes(systems).filter(|(_, process)| process.gaps.is_disputed) {
         let group = disputed.entry(process.gaps.cause.unwrap_or(Cause::NoAnswer)).or_default();
         group.addresses.insert(&process.address);
@@ -245,7 +245,7 @@ fn of_disputed(systems: &[System], is_wanted: fn(Cause) -> bool) -> Vec<Conditio
     wanted.map(|(cause, group)| group.condition(cause, is_zookeeper)).collect()
 }
 
-impl Disputed<'_> {
+impl CountedDown<'_> {
     fn condition(&self, cause: Cause, is_zookeeper: bool) -> Condition {
         let first = self.addresses.first().expect("a process has this cause");
         let up = format!("`--set {first}/state=up`");

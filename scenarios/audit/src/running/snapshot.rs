@@ -182,7 +182,7 @@ impl Snapshot {
         }
     }
 
-    /// The error for a member that has refused the login, if the verdict needs its settings.
+    /// The error for a member that has refused the login. `Output::needs_login` tells if it counts.
     pub const fn refused_login(&self) -> Option<&Problem> {
         self.refused_login.as_ref()
     }

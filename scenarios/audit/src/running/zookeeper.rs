@@ -45,7 +45,6 @@ struct Reading {
 struct Listed {
     id: String,
     peer: Address,
-    election_port: Option<u16>,
     /// Only a dynamic configuration has it.
     client_port: Option<u16>,
     is_observer: bool,
@@ -61,13 +60,7 @@ pub(super) fn read(target: &Target) -> Result<Snapshot, Problem> {
     })?;
     let listed = if own.mode == "standalone" {
         let client_port = Some(given.port);
-        vec![Listed {
-            id: String::new(),
-            peer: given.clone(),
-            election_port: None,
-            client_port,
-            is_observer: false,
-        }]
+        vec![Listed { id: String::new(), peer: given.clone(), client_port, is_observer: false }]
     } else {
         members(&list, &given)?
     };
@@ -251,13 +244,12 @@ impl Listed {
         let (quorum, client) = value.split_once(';').unwrap_or((value, ""));
         let first = quorum.split('|').next()?;
         let endpoints = first.trim_end_matches(":observer").trim_end_matches(":participant");
-        let (peer, election_port) = endpoints.rsplit_once(':')?;
+        let (peer, _election_port) = endpoints.rsplit_once(':')?;
         let (host, port) = peer.rsplit_once(':')?;
         let client = client.split(';').find(|endpoint| !endpoint.is_empty());
         Some(Self {
             id: id.to_owned(),
             peer: reported_address(reporter, host, port)?,
-            election_port: election_port.parse().ok(),
             client_port: client.and_then(|endpoint| endpoint.rsplit(':').next()?.parse().ok()),
             is_observer: quorum.ends_with(":observer"),
         })

@@ -4,12 +4,9 @@ use std::io::ErrorKind;
 
 use super::{Listed, NOT_SERVING, Readings, ask};
 use crate::deployment::Address;
-use crate::running::connection::{Mishap, connected};
-use crate::running::in_parallel;
+use crate::running::connection::Mishap;
 use crate::running::snapshot::State;
 use crate::running::target::Target;
-
-const REFUSED: Mishap = Mishap::Unreachable(ErrorKind::ConnectionRefused);
 
 /// What the others tell about the voters that do not answer. A leader counts its followers, but
 /// does not name them.
@@ -29,35 +26,31 @@ impl SilentVoters {
     ) -> Self {
         let mut leaders = 0_usize;
         let mut followers = 0_usize;
-        let mut silent = Vec::new();
-        for (member, address) in listed.iter().zip(addresses).filter(|(it, _)| !it.is_observer) {
+        let mut silent = 0_usize;
+        for (_, address) in listed.iter().zip(addresses).filter(|(it, _)| !it.is_observer) {
             match &readings[address] {
                 Ok(reading) if reading.mode == "leader" => leaders += 1,
                 Ok(reading) if reading.mode == "follower" => followers += 1,
-                Err(mishap) if *mishap != NOT_SERVING => silent.push((member, mishap)),
+                Err(mishap) if *mishap != NOT_SERVING => silent += 1,
                 Ok(_) | Err(_) => {}
             }
         }
         // A follower serves only while it has a leader.
-        if leaders == 0 && followers > 0 && silent.len() == 1 {
+        if leaders == 0 && followers > 0 && silent == 1 {
             return Self::AllUp;
         }
-        if leaders != 1 || silent.is_empty() {
+        if leaders != 1 || silent == 0 {
             return Self::Unknown;
         }
-        // Without a quorum of those that answer, some of the others must be up.
-        let voters = listed.iter().filter(|member| !member.is_observer).count();
-        let has_quorum = 2 * (leaders + followers) > voters;
         match synced_followers(target, readings) {
             Some(synced) if synced == followers => Self::AllDown,
-            Some(synced) if synced == followers + silent.len() => Self::AllUp,
-            None if has_quorum && have_ended(target, &silent) => Self::AllDown,
+            Some(synced) if synced == followers + silent => Self::AllUp,
             Some(_) | None => Self::Unknown,
         }
     }
 
     pub(super) fn state_of(self, member: &Listed, mishap: &Mishap) -> State {
-        let is_refused = *mishap == REFUSED;
+        let is_refused = *mishap == Mishap::Unreachable(ErrorKind::ConnectionRefused);
         // No quorum depends on an observer.
         if member.is_observer {
             return if is_refused { State::Down } else { State::Disputed };
@@ -69,17 +62,6 @@ impl SilentVoters {
             Self::AllUp | Self::Unknown => State::Disputed,
         }
     }
-}
-
-/// A running voter can serve clients on another port or interface, but it always listens on its
-/// port for elections. Nothing is sent to that port.
-fn have_ended(target: &Target, silent: &[(&Listed, &Mishap)]) -> bool {
-    let ended = in_parallel(silent, |(member, mishap)| {
-        let Some(port) = member.election_port else { return false };
-        let election = Address { host: member.peer.host.clone(), port };
-        **mishap == REFUSED && connected(&election, target.timeout).err() == Some(REFUSED)
-    });
-    !ended.contains(&false)
 }
 
 /// The number of voters that follow the leader; `None` if that refuses `mntr`.
