@@ -119,6 +119,12 @@ pub struct VoteReply {
     pub granted: bool,
 }
 
+impl VoteReply {
+    /// How etcd's transport answers a removed member, with HTTP status 403. No other reply to
+    /// RequestVote has term 0.
+    pub(crate) const REMOVED: Self = Self { term: 0, granted: false };
+}
+
 /// The arguments of AppendEntries.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct AppendRequest {
@@ -173,7 +179,12 @@ pub enum AppendResult {
 impl Message {
     /// The sender's current term; `None` if the message does not contain it.
     pub fn sender_term(&self) -> Option<u64> {
-        if matches!(self, Self::PreVote(_) | Self::PreVoteReply(_)) { None } else { self.epoch() }
+        match self {
+            Self::PreVote(_)
+            | Self::PreVoteReply(_)
+            | Self::RequestVoteReply(VoteReply::REMOVED) => None,
+            _ => self.epoch(),
+        }
     }
 
     /// The term of a message with which a leader asserts its leadership.

@@ -3,9 +3,10 @@
 
 use sim_engine::{Duration, NodeId};
 
-use super::{Cx, Role, Server};
+use super::{Cx, Out, Role, Server};
 use crate::raft::admin::Admin;
-use crate::raft::message::Message;
+use crate::raft::facts::{EtcdFact, Fact};
+use crate::raft::message::{Message, VoteReply};
 use crate::raft::mutants::ALWAYS_UNHEALTHY;
 use crate::raft::state::Membership;
 
@@ -78,23 +79,44 @@ impl Server {
         }
     }
 
-    /// The server drops the messages of removed members, so that they cannot raise its term. One
-    /// that has missed its removal campaigns with a log that lacks it.
-    pub(super) fn is_from_removed_member(
+    /// Handles what etcd's transport does not pass on to Raft. Returns `true` for such a message.
+    ///
+    /// A member that has missed its removal campaigns with a log that lacks it. Its request must
+    /// not raise the term of the others. They tell it of the removal, and it exits.
+    pub(super) fn stops_at_transport(
         &self,
         cx: &Cx<'_>,
         from: NodeId,
         message: &Message,
+        out: &mut Out,
     ) -> bool {
         if self.is_of_old_cluster(cx, from) {
             return true;
         }
-        let (Message::RequestVote(request) | Message::PreVote(request)) = message else {
+        if !cx.config().etcd_server {
             return false;
-        };
-        cx.config().etcd_server
-            && !self.members.all_nodes().contains(&from)
-            && !self.durable.log.is_up_to_date(request.last_term, request.last_index)
+        }
+
+        match message {
+            Message::RequestVote(request) | Message::PreVote(request) => {
+                let is_outsider = !self.members.all_nodes().contains(&from)
+                    && !self.durable.log.is_up_to_date(request.last_term, request.last_index);
+                // A change that is not applied yet may add the sender.
+                let is_settled = self.configs.latest().0 <= self.applied;
+                if is_outsider && is_settled && cx.node_list().wipes(from) == 0 {
+                    out.send(from, Message::RequestVoteReply(VoteReply::REMOVED));
+                }
+                is_outsider
+            }
+            Message::RequestVoteReply(VoteReply::REMOVED) => {
+                if cx.node_list().wipes(self.id) == 0 {
+                    out.emit_now(Fact::Etcd(EtcdFact::MemberRemoved));
+                    out.halt();
+                }
+                true
+            }
+            _ => false,
+        }
     }
 
     fn voters(&self) -> impl Iterator<Item = NodeId> {

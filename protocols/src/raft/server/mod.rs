@@ -228,7 +228,7 @@ impl Server {
 
     fn on_message(&mut self, cx: &mut Cx<'_>, from: NodeId, message: Message, out: &mut Out) {
         if cx.config().profile == Profile::Etcd
-            && (self.is_from_removed_member(cx, from, &message)
+            && (self.stops_at_transport(cx, from, &message, out)
                 || self.is_outdated(cx, from, &message, out))
         {
             return;

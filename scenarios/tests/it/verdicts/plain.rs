@@ -18,6 +18,9 @@ fn a_total_failure_of_three_phase_commit_is_a_known_limit() {
     let accepting = "sweep FILE --seeds 10..20 --set expect.exemptions=true";
     check("all-restart", accepting, 0, "known limit `termination`");
     check("all-restart", accepting, 0, "seed 14: p1 is still in doubt");
+
+    let other_cause = format!("{accepting} --mutant never-ask");
+    check("all-restart", &other_cause, 1, "`termination` was violated");
 }
 
 #[test]
@@ -59,6 +62,23 @@ fn settings_that_can_never_work_get_a_warning() {
 fn a_slow_follower_of_etcd_learns_of_a_commit_at_once() {
     check("late-commit", "test FILE", 0, "1 passed");
     check("removed-follower", "test FILE", 0, "1 passed");
+}
+
+#[test]
+fn a_member_of_etcd_that_has_missed_its_removal_exits() {
+    for fault in ["crash", "isolate"] {
+        let step = format!("{{at:2s,do:{{{fault}:n3}},lasts:7s}}");
+        check("removed-follower", &format!("test FILE --set steps.1={step}"), 0, "1 passed");
+    }
+}
+
+#[test]
+fn a_workload_that_never_succeeds_does_not_pass() {
+    let folder = Folder::new("plain");
+    let file = r#"{"protocol": "redis-cluster", "workload": {"mix": {"write": 1}},
+                   "config": {"min-replicas-to-write": 2}, "chaos": "delay"}"#;
+    folder.file("file.json", file);
+    assert_result(&folder, "sweep file.json --seeds 2", 3, "a master can have at most 1");
 }
 
 #[test]
