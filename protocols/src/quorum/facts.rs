@@ -64,7 +64,7 @@ pub enum Fact {
     /// A read found the highest version on fewer replicas than a write needs.
     #[fact(
         weight = 74,
-        caption = "{node} finds {register} on {copies} of {replies} replicas. It writes the value \
+        caption = "{node} finds {register} in {copies} of {replies} replies. It writes the value \
                    back before it returns."
     )]
     WriteBackBegan {
@@ -91,7 +91,7 @@ pub enum Fact {
     /// A read has not found the highest version on enough replicas and starts again.
     #[fact(
         weight = 66,
-        caption = "{node} finds {register} on {copies} of {replies} replicas. A complete write is \
+        caption = "{node} finds {register} in {copies} of {replies} replies. A complete write is \
                    on {needed}, so it reads again."
     )]
     ReadUnconfirmed {

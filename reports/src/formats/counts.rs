@@ -75,7 +75,8 @@ impl Writer {
                 None => outage,
             });
         }
-        times.extend(spans.filter_map(in_words));
+        // Nodes and transactions overlap, so the sum can exceed the run.
+        times.extend(spans.filter_map(in_words).map(|time| format!("{time} in sum")));
         if !times.is_empty() {
             self.entry("times", &times.join(", "));
         }

@@ -7,6 +7,7 @@ use sim_engine::{
 };
 
 use super::{Scene, words};
+use crate::report::shows_at;
 
 /// A shorter outage is a single refusal.
 const OUTAGE_MIN: Duration = Duration::millis(50);
@@ -29,9 +30,11 @@ pub(super) fn sentence(scene: &Scene<'_>) -> String {
 /// an idle end would take the room of the incident.
 pub(super) fn time(scene: &Scene<'_>) -> Instant {
     const IDLE_MIN: Duration = Duration::secs(1);
+    /// Facts up to this weight also repeat in an idle system, such as gossip about a dead node.
+    const ROUTINE_WEIGHT: u8 = 10;
     let end = scene.events().map(|event| event.at).fold(scene.trace.end, Instant::max);
     let is_change = |event: &TraceEvent| match &event.what {
-        EventKind::Fact(fact) => fact.weight > 0,
+        EventKind::Fact(fact) => fact.weight > ROUTINE_WEIGHT,
         EventKind::StateChanged(_)
         | EventKind::Step { .. }
         | EventKind::Started { .. }
@@ -42,7 +45,9 @@ pub(super) fn time(scene: &Scene<'_>) -> Instant {
         _ => false,
     };
     let last = scene.events_back_from(end).find(|event| is_change(event));
-    let Some(last) = last.into_iter().chain(scene.violation).map(|event| event.at).max() else {
+    // A loss can be found at the end, long after it has happened.
+    let violation = scene.violation.map(|found| shows_at(scene.trace, found).unwrap_or(found));
+    let Some(last) = last.into_iter().chain(violation).map(|event| event.at).max() else {
         return end;
     };
 
