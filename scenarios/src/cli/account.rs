@@ -110,13 +110,6 @@ impl Account {
     }
 }
 
-/// Refuses to search the catalog for the name of a folder.
-pub(super) fn check_no_folder(words: &[String]) -> Result<(), Problem> {
-    let Some(folder) = words.iter().find(|word| Path::new(word).is_dir()) else { return Ok(()) };
-    let what = format!("`{folder}` is a folder, and this command reads none");
-    Err(Problem::new(what).hint("`--family` selects from the catalog".to_owned()))
-}
-
 /// The same value for all paths of a file.
 fn identity(name: &str) -> PathBuf {
     // Without a file of this name, it is that of a scenario.

@@ -11,6 +11,7 @@ use super::args::Format as Printed;
 use super::chart_figure::Charted;
 use super::picture::Picture;
 use super::{files, input, output};
+use crate::cli::mishaps::Mishaps;
 
 /// The name of the picture that is the figure of a run.
 const FIGURE: &str = "figure";
@@ -104,15 +105,19 @@ pub(super) fn draft_exports(
     Ok((printed, drafts))
 }
 
-/// Writes drafts of the exports that are pictures of `svg`.
+/// Writes drafts of the exports that are pictures of `svg`. One that cannot be made, as without a
+/// font, costs no other file.
 pub(super) fn draft_pictures(
     exports: &[(Kind, String)],
     svg: &str,
     drafts: &mut files::Drafts,
+    mishaps: &mut Mishaps,
 ) -> Result<(), Problem> {
     for (kind, file) in exports {
-        if let Kind::Picture(picture) = kind {
-            draft(file, &picture.of(svg)?, drafts)?;
+        if let Kind::Picture(picture) = kind
+            && let Some(content) = mishaps.keep(picture.of(svg))
+        {
+            draft(file, &content, drafts)?;
         }
     }
     Ok(())

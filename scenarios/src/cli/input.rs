@@ -97,7 +97,8 @@ pub(super) fn warn(problem: &Problem) {
 pub(super) fn files_in(arguments: &[String]) -> Result<Vec<String>, Problem> {
     let mut all = Vec::new();
     for argument in arguments {
-        let Ok(entries) = std::fs::read_dir(argument) else {
+        let is_lesson = crate::catalog::find(argument).is_some();
+        let Some(entries) = std::fs::read_dir(argument).ok().filter(|_| !is_lesson) else {
             all.push(argument.clone());
             continue;
         };
@@ -108,7 +109,7 @@ pub(super) fn files_in(arguments: &[String]) -> Result<Vec<String>, Problem> {
                 .map_err(|error| Problem::new(format!("cannot read `{argument}`: {error}")))?;
             let name = entry.file_name().to_string_lossy().into_owned();
             // macOS leaves hidden copies on other file systems.
-            if is_path(&name) && !name.starts_with('.') {
+            if is_path(&name) && !name.starts_with('.') && !name.ends_with(".schema.json") {
                 files.push(entry.path().display().to_string());
             }
         }

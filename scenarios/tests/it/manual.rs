@@ -199,7 +199,10 @@ fn is_portable(line: &str) -> bool {
         && outside.all(|part| part.chars().all(is_plain) && !part.contains(" @"))
         && inside.all(|part| !part.contains(['$', '`', '\\', '!']))
         && command.split(' ').all(|word| word.matches('%').count() < 2 || word.contains("%,"))
-        && !comment.contains(['<', '>', '|', '&'])
+        // Windows PowerShell reads the items of an unquoted list as numbers, and drops units.
+        && !parts.iter().step_by(2).any(|part| part.contains(','))
+        // `cmd` and an interactive zsh have no comments.
+        && !comment.contains(|sign| "<>|&;`()[]*?!$'\"".contains(sign))
 }
 
 #[test]

@@ -46,6 +46,10 @@ pub(crate) fn with_example(problem: Problem) -> Problem {
         return problem.hint(hint.to_owned());
     }
 
+    if counts_replicas(&problem, &keys) {
+        return problem.hint("each node is a replica: `\"nodes\": 5` sets their number".to_owned());
+    }
+
     if problem.what.contains("map with a single key") && keys.last().is_some_and(|key| key == "do")
     {
         let mut problem = problem;
@@ -70,6 +74,13 @@ pub(crate) fn with_example(problem: Problem) -> Problem {
         }
     }
     problem
+}
+
+/// True for a number of replicas among the settings of quorums, which have none.
+fn counts_replicas(problem: &Problem, keys: &[String]) -> bool {
+    let Some(field) = keys.last() else { return false };
+    let is_of_quorums = problem.hint.as_ref().is_some_and(|hint| hint.contains("`versions`"));
+    is_of_quorums && ["n", "replicas", "replication_factor"].contains(&field.as_str())
 }
 
 /// In Redis, master and replica are states. Plain servers in their place would all be masters.

@@ -1,11 +1,10 @@
 //! `--set PATH=VALUE`: changes a field of a document before it is typed.
 
-use serde_json::{Map, Value, json};
-use sim_engine::Duration;
+use serde_json::{Map, Value};
 
 use crate::document::{
-    Complaint, Document, Editor, Path, Problem, bare_value, nearest, quoted, split, suggest,
-    value_of,
+    Complaint, Document, Editor, Path, Problem, bare_value, bare_word, nearest, quoted, split,
+    suggest, value_of,
 };
 use crate::file::{Change, FIELDS};
 
@@ -36,26 +35,34 @@ pub(crate) fn set_words_in(
             // In a plain text, `//` begins no comment.
             value_of(value).filter(|value| value.is_array() || value.is_object())
         })
-        .unwrap_or_else(|| plain_value(path.trim(), value));
+        .or_else(|| plain_value(path.trim(), value));
+    let Some(value) = value else {
+        let what = "a bracket, a colon or a comma of the value is missing or misplaced";
+        let hint = r#"for example `--set "steps=[{at:1s,do:{crash:leader}}]"`"#.to_owned();
+        return Err(Problem { origin: Some(origin), ..Problem::new(what) }.hint(hint));
+    };
     let change = Change { path: path.trim().to_owned(), value }.in_current_format(&document.value);
     set(document, &format!("{owner}{}", change.path), &change.value, &Editor::Flag(origin))
 }
 
-/// The value of a text that is not JSON.
-fn plain_value(path: &str, text: &str) -> Value {
+/// The value of a text that is not JSON; `None` for a malformed list or object.
+fn plain_value(path: &str, text: &str) -> Option<Value> {
     let is_prose =
         ["title", "lesson", "say", "label", "result"].iter().any(|field| path.ends_with(field));
-    if let Some(value) = bare_value(text).filter(|_| !is_prose) {
-        return value;
+    if !is_prose {
+        if let Some(value) = bare_value(text) {
+            return Some(value);
+        }
+        // A key of Redis can begin with a hash tag: `{user}:1`.
+        let first_field = text.strip_prefix('{').and_then(|rest| rest.split('}').next());
+        if text.starts_with("[{") || first_field.is_some_and(|field| field.contains([':', '='])) {
+            return path.ends_with("key").then(|| Value::from(text));
+        }
     }
     if LISTS.contains(&path) && !text.starts_with('[') {
-        return text.split(',').map(str::trim).collect();
+        return Some(text.split(',').map(str::trim).collect());
     }
-    let is_duration = |end: &str| end.parse::<Duration>().is_ok();
-    match text.split_once("..") {
-        Some((min, max)) if is_duration(min) && is_duration(max) => json!({"min": min, "max": max}),
-        Some(_) | None => Value::from(text),
-    }
+    Some(bare_word(text))
 }
 
 /// Sets the value at `path`; `editor` is the source of the change.

@@ -9,7 +9,7 @@ mod problem;
 mod rewrite;
 mod text;
 
-pub(crate) use bare::bare_value;
+pub(crate) use bare::{bare_value, bare_word};
 pub use compact::compact;
 pub(crate) use locate::{Found, visit_values};
 pub(crate) use path::split;

@@ -32,12 +32,17 @@ pub fn changes(system: Option<&str>, sets: &[String], mutant: Option<&str>) -> V
     system.into_iter().chain(sets).chain(mutant).collect()
 }
 
-/// A change without the quotes of its JSON, if it then means the same. The shells of Windows
+/// A change without double quotes, if it then means the same. The shells of Windows
 /// disagree on quotes inside a word.
 fn with_bare_words(set: &str) -> String {
     let value = |set: &str| bare_value(set.split_once('=')?.1);
-    let bare = set.replace('"', "");
-    if value(set).is_some() && value(set) == value(&bare) { bare } else { set.to_owned() }
+    for quote in ["", "'"] {
+        let spelling = set.replace('"', quote);
+        if value(set).is_some() && value(set) == value(&spelling) {
+            return spelling;
+        }
+    }
+    set.to_owned()
 }
 
 #[cfg(test)]
@@ -47,7 +52,8 @@ mod tests {
     #[test]
     fn quotes_are_dropped_only_where_they_mean_nothing() {
         assert_eq!(with_bare_words(r#"expect={"never":["a"]}"#), "expect={never:[a]}");
-        for needed in [r#"config={"acks":"1"}"#, r#"tags=["a,b"]"#, r#"title="1""#] {
+        assert_eq!(with_bare_words(r#"config={"acks":"1"}"#), "config={'acks':'1'}");
+        for needed in [r#"tags=["a,b's"]"#, r#"title="1""#] {
             assert_eq!(with_bare_words(needed), needed);
         }
     }

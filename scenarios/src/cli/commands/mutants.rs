@@ -133,7 +133,8 @@ fn failure_files(verdicts: &[Verdict]) -> Files {
 
 /// The protocols to check, each with its scenarios.
 fn selection(arguments: &MutantsArguments) -> Result<Vec<(&'static Entry, Vec<Stage>)>, Problem> {
-    let mut names: Vec<&str> = arguments.scenarios.iter().map(String::as_str).collect();
+    let given = input::files_in(&arguments.scenarios)?;
+    let mut names: Vec<&str> = given.iter().map(String::as_str).collect();
     if names.is_empty() {
         names.extend(catalog::ALL.iter().map(|known| known.name));
     }

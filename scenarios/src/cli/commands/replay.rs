@@ -86,7 +86,7 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
     }
     let (exported, mut drafts) = draft_exports(&exports, &reports, None)?;
     if exports.iter().any(|(kind, _)| matches!(kind, Kind::Picture(_))) {
-        draft_pictures(&exports, &light_figure(&reports, None)?, &mut drafts)?;
+        draft_pictures(&exports, &light_figure(&reports, None)?, &mut drafts, &mut mishaps)?;
     }
     if let Some(folder) = &folder {
         if let Some(nearby) = recheck.nearby() {

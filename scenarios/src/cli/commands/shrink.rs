@@ -311,7 +311,7 @@ fn in_words(
     let Some(file) = file else { return Ok(format!("{out}  {}\n", as_called(&failure.command))) };
     let _infallible = writeln!(
         out,
-        "  {} {}\n  {PROGRAM} replay {}",
+        "  {}\n  {}\n  {PROGRAM} replay {}",
         file.display(),
         file.with_extension("svg").display(),
         command::quoted(&file.display().to_string())

@@ -13,7 +13,7 @@ use reports::sort::Sort;
 use super::source;
 use crate::cli::course::{BASICS, Purpose, course_file, is_in_appendix};
 use crate::cli::index::{self, Indexed};
-use crate::cli::{account, folder, input};
+use crate::cli::{folder, input};
 use crate::scenario::Scenario;
 
 /// A scenario that allows this many events is included only by its name.
@@ -61,7 +61,7 @@ pub(super) struct Page {
 impl Outline {
     /// Files, or several names, are a selection in their order. Other words are searched for.
     pub(in crate::cli) fn of(words: &[String], family: Option<&str>) -> Result<Self, Problem> {
-        account::check_no_folder(words)?;
+        let words = &input::files_in(words)?;
         let has_file = words.iter().any(|word| is_page(word) || is_scenario_file(word));
         let is_name = |word: &String| Scenario::load(word).is_ok();
         // Beside a name, a word with a hyphen is a misspelled one.

@@ -20,7 +20,7 @@ use sim_engine::DigestHasher;
 
 use super::Scenario;
 use super::spellings::{OutOfRange, Repeated, respell};
-use crate::document::{Complaint, Document, Path, Problem};
+use crate::document::{Complaint, Document, Path, Problem, nearest};
 use crate::file::{FORMAT, SYSTEMS_MAX};
 use crate::run::registry::Registry;
 use deployment::Deployment;
@@ -88,6 +88,11 @@ fn move_into_system(document: &mut Document) -> Result<(), Complaint> {
         document.value["systems"] = json!([{}]);
         document.is_short = true;
     } else if !has_systems {
+        let fields = document.value.as_object().into_iter().flatten().map(|(key, _)| key.as_str());
+        if let Some(typed) = nearest("protocol", fields) {
+            let complaint = Complaint::unknown(&root.key(typed), "field", typed, ["protocol"]);
+            return Err(Complaint { is_at_key: true, ..complaint });
+        }
         let hint = r#"begin the file with `"protocol": "raft"`, or another protocol"#.to_owned();
         return Err(Complaint::new(&root, "missing field `protocol`").hint(hint));
     }

@@ -14,6 +14,7 @@ use partitura::document::Problem;
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET};
 use crate::cli::args::Format;
+use crate::cli::mishaps::Mishaps;
 use crate::cli::ranges::budget;
 use output::Kind;
 
@@ -140,7 +141,8 @@ pub(crate) fn answer(arguments: &CheckHistoryArguments) -> Result<Answer, Proble
         Some((reading, origins)) => case.judge(reading, &origins)?,
         None => case.unread(options.workload),
     };
-    output::write_files(&report, arguments, &exports)?;
+    let mut mishaps = Mishaps::default();
+    output::write_files(&report, arguments, &exports, &mut mishaps)?;
     let printed = exports.iter().find(|(_, file)| file == "-");
     let out = match (printed, arguments.format) {
         (Some((kind, _)), _) => kind.render(&report),
@@ -152,7 +154,7 @@ pub(crate) fn answer(arguments: &CheckHistoryArguments) -> Result<Answer, Proble
         Verdict::Illegal => UNMET,
         Verdict::Undecided => UNDECIDED,
     };
-    Ok(Answer { out, notes: notes.to_owned(), code, ..Answer::default() })
+    Ok(mishaps.report(Answer { out, notes: notes.to_owned(), code, ..Answer::default() }))
 }
 
 /// Does work that cannot be interrupted in a separate thread. `None` if the time limit is reached

@@ -9,6 +9,7 @@ use reports::history::{HistoryReport, IsolationReport, Remarks};
 use super::CheckHistoryArguments;
 use crate::cli::answer::io_problem;
 use crate::cli::files;
+use crate::cli::mishaps::Mishaps;
 use crate::cli::picture::Picture;
 
 /// The files of `--out`.
@@ -83,18 +84,20 @@ pub(super) fn exports(arguments: &CheckHistoryArguments) -> Result<Vec<(Kind, St
     crate::cli::exports::parse(&arguments.exports, crate::cli::args::Format::Text, find)
 }
 
-/// Writes all files or none.
+/// Writes all files or none, except for a picture that cannot be made.
 pub(super) fn write_files(
     report: &Report,
     arguments: &CheckHistoryArguments,
     exports: &[(Kind, String)],
+    mishaps: &mut Mishaps,
 ) -> Result<(), Problem> {
     let mut drafts = files::Drafts::default();
     for (kind, file) in exports.iter().filter(|(_, file)| file != "-") {
         let path = Path::new(file);
         let text = kind.render(report);
         let content =
-            if let Kind::Picture(picture) = kind { picture.of(&text)? } else { text.into() };
+            if let Kind::Picture(picture) = kind { picture.of(&text) } else { Ok(text.into()) };
+        let Some(content) = mishaps.keep(content) else { continue };
         drafts.add(path, content).map_err(|error| io_problem(path, &error))?;
     }
     if let Some(folder) = &arguments.out {

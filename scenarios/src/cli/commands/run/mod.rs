@@ -16,6 +16,7 @@ use crate::cli::answer::{Answer, UNMET};
 use crate::cli::args::RunArguments;
 use crate::cli::exports::{draft_exports, exports};
 use crate::cli::guesses::{self, Wanted};
+use crate::cli::mishaps::Mishaps;
 use crate::cli::{input, premise};
 use crate::scenario::Scenario;
 
@@ -59,7 +60,8 @@ pub(super) fn answer_for(
     let measured = tell::measure(&request, &runs);
     let is_too_long = measured.is_none();
     let measured = measured.unwrap_or_default();
-    let others = tell::draw(&request, &runs, &measured, &mut drafts)?;
+    let mut mishaps = Mishaps::default();
+    let others = tell::draw(&request, &runs, &measured, &mut drafts, &mut mishaps)?;
     let code = print::code(&runs.reports);
     let stories = match write::all(&request, &runs.reports, others, &drafts) {
         Ok(stories) => stories,
@@ -72,7 +74,8 @@ pub(super) fn answer_for(
         notes +=
             &crate::cli::browser::show(&folder.join(&runs.reports[0].system).join("report.html"));
     }
-    Ok(print::finish(&request, &runs.reports, Answer { out, notes, code, ..Answer::default() }))
+    let answer = Answer { out, notes, code, ..Answer::default() };
+    Ok(mishaps.report(print::finish(&request, &runs.reports, answer)))
 }
 
 /// Suggests a command if the name of an unknown scenario resembles one.

@@ -15,6 +15,7 @@ use crate::cli::column::Column;
 use crate::cli::engine::Location;
 use crate::cli::exports::{choose_picture, draft_pictures, light_figure};
 use crate::cli::files::{Drafts, Files};
+use crate::cli::mishaps::Mishaps;
 use crate::cli::{charts, comparison, engine, output, premise, steps};
 use crate::compare::compared;
 use crate::scenario::{Randomized, Scenario};
@@ -105,6 +106,7 @@ pub(super) fn draw(
     runs: &Runs,
     measured: &[Compared<'_>],
     drafts: &mut Drafts,
+    mishaps: &mut Mishaps,
 ) -> Result<Files, Problem> {
     if request.folder.is_none() && !request.has_pictures {
         return Ok(Files::default());
@@ -112,7 +114,7 @@ pub(super) fn draw(
     let charted = runs.charted.as_ref();
     let mut others = other_files(request, runs, measured);
     if let [column] = &runs.columns[..] {
-        draft_pictures(&request.exports, &column.svg, drafts)?;
+        draft_pictures(&request.exports, &column.svg, drafts, mishaps)?;
     } else if request.has_pictures {
         let has_own_figure = runs.reports.len() == 1 || charted.is_some();
         let wanted = request.arguments.picture.as_deref();
@@ -120,7 +122,7 @@ pub(super) fn draw(
             Some(svg) => svg,
             None => light_figure(&runs.reports, charted)?,
         };
-        draft_pictures(&request.exports, &svg, drafts)?;
+        draft_pictures(&request.exports, &svg, drafts, mishaps)?;
     }
     for column in &runs.columns {
         column.add_files(&mut others);
