@@ -130,13 +130,13 @@ impl VoteReply {
 pub struct AppendRequest {
     /// The leader's term.
     pub term: u64,
-    /// The index of the entry before the new ones.
+    /// The index of the entry before the new ones: `prevLogIndex`.
     pub prev_index: u64,
-    /// Its term.
+    /// Its term: `prevLogTerm`.
     pub prev_term: u64,
     /// The new entries; none in a heartbeat.
     pub entries: Vec<Entry>,
-    /// The leader's commit index.
+    /// The leader's commit index: `leaderCommit`.
     pub commit: u64,
     /// The latest read that waits for a confirmation of leadership; 0 if none.
     pub context: u64,

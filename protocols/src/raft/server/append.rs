@@ -15,6 +15,8 @@ use crate::raft::mutants::{
 use crate::raft::state::{Delta, Entry, Payload};
 
 impl Server {
+    /// Handles AppendEntries: makes the log match the leader's, and acknowledges that. The numbers
+    /// are those of the receiver's five steps in Figure 2.
     pub(super) fn on_append_entries(
         &mut self,
         cx: &mut Cx<'_>,
@@ -23,65 +25,132 @@ impl Server {
         out: &mut Out,
     ) {
         let context = append.context;
-        let is_stale = append.term < self.durable.term;
-        // A deposed leader must not change the log. The reply makes it step down (§5.1).
-        if is_stale && !cx.mutant(STALE_TERM_ACCEPT) {
-            let reply =
-                AppendReply { term: self.durable.term, result: AppendResult::Stale, context };
-            return out.send(from, Message::AppendEntriesReply(reply));
-        }
-        if append.term == self.durable.term && matches!(self.role, Role::Leader(_)) {
-            // Two leaders in one term are possible only with a mutant.
+        let leader_commit = append.commit;
+        if self.is_ignored_by_mutant(cx, append.term) {
             return;
         }
-        if matches!(self.role, Role::PreCandidate(_))
-            && append.term == self.durable.term
-            && cx.mutant(PRE_CANDIDATE_IGNORES_LEADER)
-        {
-            return;
-        }
-        if !is_stale {
-            // Before the consistency check: a leader is alive even if its entries do not fit.
+
+        // 1. Reject a lower term: the reply makes a deposed leader step down (§5.1). Any other
+        // sender is the leader, even if its entries do not fit.
+        if append.term >= self.durable.term {
             self.accept_leader(cx, from, append.term, out);
+        } else if cx.mutant(STALE_TERM_ACCEPT) {
+            // Bug: a deposed leader changes the log.
+        } else {
+            return out.send(from, self.append_reply(AppendResult::Stale, context));
         }
-        let log = &self.durable.log;
-        let is_old = append.prev_index < log.start().index
-            || cx.config().profile == Profile::Etcd && append.prev_index < self.commit;
-        if is_old {
-            // An outdated message. The leader has all entries that are committed here.
+
+        // Not in Figure 2: the leader has all committed entries, so it can continue after them.
+        if self.is_overtaken(cx, &append) {
             let result = AppendResult::Matches { index: self.commit, brought: 0 };
-            let reply = AppendReply { term: self.durable.term, result, context };
-            return out.send(from, Message::AppendEntriesReply(reply));
+            return out.send(from, self.append_reply(result, context));
         }
-        // The consistency check: if this one entry matches, so do all before it (§5.3).
-        let fits = log.matches(append.prev_index, append.prev_term)
-            || cx.mutant(NO_PREV_CHECK) && append.prev_index <= log.last_index();
-        if !fits && self.connections.awaits_heartbeat {
-            return;
-        }
-        if !fits {
+
+        // 2. Reject the entries if the log lacks the one before them.
+        if !self.has_previous_entry(cx, &append) {
             return self.reject(from, &append, out);
         }
+
+        // 3. Delete an entry that conflicts with a new one, and all that follow it.
+        let known = self.delete_conflicts(cx, from, &append, out);
+
+        // 5. Adopt the leader's commit index, up to the last new entry: later ones can stem from
+        // an earlier leader. This precedes step 4 because etcd's profile persists the index, and
+        // it can activate the configuration that the new entries are based on.
         let brought = u32::try_from(append.entries.len()).unwrap_or(u32::MAX);
-        let index = append.prev_index + u64::from(brought);
-        // Entries after `index` can stem from an earlier leader.
-        let commit = append.commit.min(index);
-        self.merge_entries(cx, from, (append.prev_index, append.entries, commit), out);
+        let last_new = append.prev_index + u64::from(brought);
+        self.raise_commit(cx, leader_commit.min(last_new), out);
+
+        // 4. Append the entries that are not in the log yet.
+        self.append_new_entries(cx, append, known, out);
+
         if cx.mutant(COMMIT_TO_LAST_INDEX) {
-            self.raise_commit(cx, append.commit.min(self.durable.log.last_index()), out);
+            self.raise_commit(cx, leader_commit.min(self.durable.log.last_index()), out);
         }
         self.apply_committed(cx, out);
-        // The log can be longer, but only the part up to `index` is known to match the leader's.
-        let result = AppendResult::Matches { index, brought };
-        let reply = AppendReply { term: self.durable.term, result, context };
-        let reply = Message::AppendEntriesReply(reply);
+
+        // `send` waits for the disk: the leader counts this as a durable copy (dissertation §3.8).
+        let reply = self.append_reply(AppendResult::Matches { index: last_new, brought }, context);
         if cx.mutant(ACK_BEFORE_FSYNC) {
-            out.send_now(from, reply);
-        } else {
-            // The reply waits for the disk: the leader counts it as a durable copy
-            // (dissertation §3.8).
-            out.send(from, reply);
+            return out.send_now(from, reply);
         }
+        out.send(from, reply);
+    }
+
+    /// Returns true if a message begins too early to be checked: within the snapshot (§7), or in
+    /// etcd's profile before the commit index (`handleAppendEntries`).
+    fn is_overtaken(&self, cx: &Cx<'_>, append: &AppendRequest) -> bool {
+        if append.prev_index < self.durable.log.start().index {
+            return true;
+        }
+        cx.config().profile == Profile::Etcd && append.prev_index < self.commit
+    }
+
+    /// Returns true if the log has the entry before the new ones. This is the consistency check:
+    /// if that one entry matches, so do all before it (§5.3).
+    fn has_previous_entry(&self, cx: &Cx<'_>, append: &AppendRequest) -> bool {
+        let log = &self.durable.log;
+        if cx.mutant(NO_PREV_CHECK) && append.prev_index <= log.last_index() {
+            return true;
+        }
+        log.matches(append.prev_index, append.prev_term)
+    }
+
+    /// Truncates the log at its first conflict with a message: same index, different term. Returns
+    /// how many entries of the message the log has already.
+    ///
+    /// Without a conflict nothing is deleted: a late message must not remove acknowledged entries.
+    fn delete_conflicts(
+        &mut self,
+        cx: &mut Cx<'_>,
+        leader: NodeId,
+        append: &AppendRequest,
+        out: &mut Out,
+    ) -> usize {
+        let known = self.durable.log.known_prefix(append.prev_index, &append.entries);
+        let last_match = append.prev_index + u64::try_from(known).unwrap_or(u64::MAX);
+        let last = self.durable.log.last_index();
+        assert!(last_match <= last, "the matching entries are in the log");
+
+        if cx.mutant(TRUNCATE_ALWAYS) && last_match < last {
+            self.truncate_after(cx, leader, last_match, out);
+            return known;
+        }
+
+        let has_conflict = known < append.entries.len() && last_match < last;
+        if has_conflict {
+            self.truncate_after(cx, leader, last_match, out);
+        }
+        known
+    }
+
+    /// Appends the entries of a message except for the first `known`: a repeated message must not
+    /// append its entries twice (§5.5).
+    fn append_new_entries(
+        &mut self,
+        cx: &mut Cx<'_>,
+        append: AppendRequest,
+        known: usize,
+        out: &mut Out,
+    ) {
+        let AppendRequest { prev_index, mut entries, .. } = append;
+        if known > 0 {
+            entries.drain(..known);
+        }
+
+        if !entries.is_empty() {
+            let last = prev_index + u64::try_from(known).unwrap_or(u64::MAX);
+            assert_eq!(self.durable.log.last_index(), last, "entries keep the leader's indexes");
+            out.persist(&mut self.durable, Delta::Append(entries));
+            self.note_appended_members(cx, last + 1, out);
+        }
+    }
+
+    /// Returns a reply with the current term. It repeats the `context` of the request, with which
+    /// the leader confirms reads.
+    #[inline]
+    fn append_reply(&self, result: AppendResult, context: u64) -> Message {
+        Message::AppendEntriesReply(AppendReply { term: self.durable.term, result, context })
     }
 
     pub(super) fn on_heartbeat(
@@ -143,7 +212,13 @@ impl Server {
         self.reset_election_timer(cx, out);
     }
 
+    /// Rejects entries that fail the consistency check, with a hint where the logs can match.
     fn reject(&self, leader: NodeId, append: &AppendRequest, out: &mut Out) {
+        // A real etcd leader sends no entries to a restarted server before a heartbeat.
+        if self.connections.awaits_heartbeat {
+            return;
+        }
+
         let log = &self.durable.log;
         // The leader's terms before `prev_index` are at most `prev_term`, so entries of later terms
         // cannot match (etcd `findConflictByTerm`).
@@ -151,50 +226,39 @@ impl Server {
         let hint_term = log.term_at(hint_index).unwrap_or(0);
         let prev_index = append.prev_index;
         assert!(hint_index <= prev_index, "a hint never points after the rejected index");
+
         out.emit(Fact::AppendRejected { from: leader, prev: prev_index, hint: hint_index });
         let result = AppendResult::Conflict { prev_index, hint_index, hint_term };
-        let reply = AppendReply { term: self.durable.term, result, context: append.context };
-        out.send(leader, Message::AppendEntriesReply(reply));
+        out.send(leader, self.append_reply(result, append.context));
     }
 
-    /// Appends the new entries and removes conflicting ones. Without a conflict nothing is removed:
-    /// the message can be older than the log. The commit index is persisted before the new entries,
-    /// as it can activate the configuration they are based on.
-    fn merge_entries(
-        &mut self,
-        cx: &mut Cx<'_>,
-        leader: NodeId,
-        (prev_index, mut entries, commit): (u64, Vec<Entry>, u64),
-        out: &mut Out,
-    ) {
-        let known = self.durable.log.known_prefix(prev_index, &entries);
-        let keep = prev_index + u64::try_from(known).unwrap_or(u64::MAX);
+    /// Deletes all entries after the index `keep`.
+    fn truncate_after(&mut self, cx: &mut Cx<'_>, leader: NodeId, keep: u64, out: &mut Out) {
+        // The leader has every committed entry (§5.4), so a conflicting one is not committed. etcd
+        // asserts it in `maybeAppend`, where it guards the early reply to old messages. In the
+        // paper's profile a lost disk or a mutant can violate it, which
+        // `committed-log-append-only` reports.
+        let is_etcd = cx.config().profile == Profile::Etcd;
+        assert!(!is_etcd || keep >= self.commit, "a committed entry is never truncated");
+
         let last = self.durable.log.last_index();
-        assert!(keep <= last, "the matching entries are in the log");
-        let conflicts = known < entries.len() || cx.mutant(TRUNCATE_ALWAYS);
-        if conflicts && keep < last {
-            // The leader has every committed entry (§5.4), so a conflicting one is not committed.
-            // etcd asserts it in `maybeAppend`, where it guards the early reply to old messages. In
-            // the paper's profile a lost disk or a mutant can violate it, which
-            // `committed-log-append-only` reports.
-            let is_etcd = cx.config().profile == Profile::Etcd;
-            assert!(!is_etcd || keep >= self.commit, "a committed entry is never truncated");
-            let dropped = self.describe_entries(keep + 1, last);
-            out.persist(&mut self.durable, Delta::TruncateAfter(keep));
-            out.emit(Fact::LogTruncated { from: keep + 1, to: last, dropped, leader });
-            // A removed entry can be the configuration in effect (dissertation §4.1).
-            self.note_truncated_members(cx, keep, out);
-            self.assert_members(cx);
-        }
-        self.raise_commit(cx, commit, out);
-        // A repeated message must not append its entries twice (§5.5).
-        if known > 0 {
-            entries.drain(..known);
-        }
-        if !entries.is_empty() {
-            assert_eq!(self.durable.log.last_index(), keep, "entries keep the leader's indexes");
-            out.persist(&mut self.durable, Delta::Append(entries));
-            self.note_appended_members(cx, keep + 1, out);
+        let dropped = self.describe_entries(keep + 1, last);
+        out.persist(&mut self.durable, Delta::TruncateAfter(keep));
+        out.emit(Fact::LogTruncated { from: keep + 1, to: last, dropped, leader });
+
+        // A removed entry can be the configuration in effect (dissertation §4.1).
+        self.note_truncated_members(cx, keep, out);
+        self.assert_members(cx);
+    }
+
+    /// Returns true if an AppendEntries of `term` is dropped because of a mutant.
+    fn is_ignored_by_mutant(&self, cx: &Cx<'_>, term: u64) -> bool {
+        let is_own_term = term == self.durable.term;
+        match self.role {
+            // Two leaders in one term are possible only with a mutant.
+            Role::Leader(_) => is_own_term,
+            Role::PreCandidate(_) => is_own_term && cx.mutant(PRE_CANDIDATE_IGNORES_LEADER),
+            Role::Follower | Role::Candidate(_) => false,
         }
     }
 

@@ -15,6 +15,7 @@ use crate::raft::roles::Alarm;
 use crate::raft::state::{Delta, Tally};
 
 impl Server {
+    /// Starts an election, or a PreVote before it: no leader has been heard in time (§5.2).
     pub(super) fn on_election_timeout(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         if matches!(self.role, Role::Leader(_)) {
             return;
@@ -26,11 +27,13 @@ impl Server {
             self.set_leader(cx, None, out);
             return self.restart_election_timer(cx, out);
         }
+
         self.explain_failed_election(out);
         let term = self.durable.term;
         let waited = cx.monotonic() - self.last_contact;
         let pre = cx.config().pre_vote;
         out.emit(Fact::ElectionTimeout { term, waited, next_term: term + 1, pre });
+
         if pre {
             self.start_pre_vote(cx, out);
         } else {
@@ -64,6 +67,7 @@ impl Server {
         out.emit(self.vote_request(true));
         self.set_leader(cx, None, out);
         self.restart_election_timer(cx, out);
+
         if self.is_alone() {
             return self.campaign(cx, false, out);
         }
@@ -82,6 +86,7 @@ impl Server {
         assert!(!matches!(self.role, Role::Leader(_)), "a leader starts no election");
         let may_start = transfer || matches!(self.role, Role::PreCandidate(_));
         assert!(may_start || !cx.config().pre_vote, "a PreVote precedes the election");
+
         let term = self.durable.term + 1;
         // Persist the vote first: after a crash the server must not vote for another candidate in
         // this term.
@@ -91,10 +96,12 @@ impl Server {
         out.emit(Fact::BecameCandidate { term });
         out.emit(self.vote_request(false));
         self.set_leader(cx, None, out);
+
         // Votes can split. A new random timeout makes another split unlikely (§5.2).
         if !cx.mutant(CANDIDATE_GIVES_UP) {
             self.restart_election_timer(cx, out);
         }
+
         if self.is_alone() {
             return self.persist_own_vote(cx, out);
         }
@@ -175,14 +182,24 @@ impl Server {
         self.durable.vote.map_or(may_choose, |vote| vote == candidate)
     }
 
-    /// The election restriction (section 5.4.1).
+    /// Returns true if the candidate's log is at least as up-to-date as this server's: its last
+    /// term is higher, or that term is equal and the log is at least as long.
+    ///
+    /// This is the election restriction (§5.4.1). A committed entry is on a majority, and a winner
+    /// needs a vote from that majority, so each leader has all committed entries.
     fn is_log_up_to_date(&self, cx: &Cx<'_>, request: &VoteRequest) -> bool {
         let log = &self.durable.log;
-        cx.mutant(NO_LOG_CHECK)
-            || cx.mutant(LENGTH_ONLY_CHECK) && request.last_index >= log.last_index()
-            || log.is_up_to_date(request.last_term, request.last_index)
+        if cx.mutant(NO_LOG_CHECK) {
+            return true;
+        }
+        if cx.mutant(LENGTH_ONLY_CHECK) && request.last_index >= log.last_index() {
+            return true;
+        }
+
+        log.is_up_to_date(request.last_term, request.last_index)
     }
 
+    /// Returns what a vote is based on, for its fact.
     fn decision(&self, candidate: NodeId, request: &VoteRequest, pre: bool) -> VoteDecision {
         VoteDecision {
             candidate,
@@ -194,6 +211,8 @@ impl Server {
         }
     }
 
+    /// Handles RequestVote (Figure 2): grants the vote if the term is current, the vote is free
+    /// and the candidate's log is up-to-date.
     pub(super) fn on_request_vote(
         &mut self,
         cx: &mut Cx<'_>,
@@ -212,13 +231,12 @@ impl Server {
         if is_newer {
             self.on_higher_term(cx, candidate, request.term, out);
         }
+
         let decision = self.decision(candidate, &request, false);
-        // A learner votes, too: it may not have received its promotion yet (dissertation §4.1).
-        let granted = request.term == self.durable.term
+        let may_vote = request.term == self.durable.term
             && self.can_vote_for(cx, candidate)
-            && self.is_log_up_to_date(cx, &request)
-            && (!cx.mutant(LEARNER_REFUSES) || self.members.is_voter(self.id));
-        if !granted {
+            && self.is_log_up_to_date(cx, &request);
+        if !may_vote || self.is_refused_by_mutant(cx) {
             if cx.mutant(TIMER_RESET_ON_REFUSE) {
                 self.reset_election_timer(cx, out);
             }
@@ -226,11 +244,13 @@ impl Server {
             let vote = VoteReply { term: self.durable.term, granted: false };
             return out.send(candidate, Message::RequestVoteReply(vote));
         }
+
         // The reply waits for this write, so a restart cannot free the vote (dissertation §3.8).
         if self.durable.vote.is_none() {
             self.persist_vote(cx, request.term, Some(candidate), out);
         }
         assert_eq!(self.durable.vote, Some(candidate), "a granted vote is recorded");
+
         // A rejection leaves the timer alone: an outdated candidate must not delay a better one.
         self.reset_election_timer(cx, out);
         out.emit(Fact::VoteCast(decision));
@@ -238,6 +258,14 @@ impl Server {
         out.send(candidate, Message::RequestVoteReply(vote));
     }
 
+    /// Returns true if a mutant keeps a learner from voting. A correct learner votes: it may not
+    /// have received its promotion yet (dissertation §4.1).
+    fn is_refused_by_mutant(&self, cx: &Cx<'_>) -> bool {
+        cx.mutant(LEARNER_REFUSES) && !self.members.is_voter(self.id)
+    }
+
+    /// Replies whether the candidate would get the vote. Term and vote stay unchanged, so a server
+    /// that cannot win disturbs no leader (dissertation §9.6).
     pub(super) fn on_pre_vote(
         &mut self,
         cx: &mut Cx<'_>,
@@ -245,23 +273,21 @@ impl Server {
         request: VoteRequest,
         out: &mut Out,
     ) {
-        if request.term > self.durable.term && cx.mutant(PREVOTE_BUMPS_TERM) {
+        if cx.mutant(PREVOTE_BUMPS_TERM) && request.term > self.durable.term {
             self.on_higher_term(cx, candidate, request.term, out);
         }
         if request.term > self.durable.term && self.is_in_lease(cx, true) {
             return out.emit(self.lease_fact(cx, candidate, true));
         }
+
         let decision = self.decision(candidate, &request, true);
         // A PreVote binds the voter to nothing, so several candidates can get one for a term.
         let is_free = request.term > self.durable.term
             || request.term == self.durable.term && self.can_vote_for(cx, candidate);
         let granted = is_free && self.is_log_up_to_date(cx, &request);
-        let (fact, term) = if granted {
-            (Fact::VoteCast(decision), request.term)
-        } else {
-            (Fact::VoteRejected(decision), self.durable.term)
-        };
-        out.emit(fact);
+        out.emit(if granted { Fact::VoteCast(decision) } else { Fact::VoteRejected(decision) });
+
+        let term = if granted { request.term } else { self.durable.term };
         out.send(candidate, Message::PreVoteReply(VoteReply { term, granted }));
     }
 

@@ -1,4 +1,40 @@
 //! A Raft server: its state and the dispatch of events.
+//!
+//! # Terms
+//!
+//! | Figure 2 of the paper | here |
+//! |---|---|
+//! | `currentTerm`, `votedFor`, `log[]` | `term`, `vote`, `log` of `Server::durable` |
+//! | `commitIndex`, `lastApplied` | `commit`, `applied` of `Server` |
+//! | `nextIndex[]`, `matchIndex[]` | `next`, `matched` of each `Progress` |
+//! | `prevLogIndex`, `prevLogTerm` | `prev_index`, `prev_term` of `AppendRequest` |
+//! | `leaderCommit` | `commit` of `AppendRequest` |
+//! | `lastLogIndex`, `lastLogTerm` | `last_index`, `last_term` of `VoteRequest` |
+//!
+//! A *step* handles one event. It reads settings and clocks from `cx`, and lists its effects in
+//! `out`. `send` waits until each earlier `persist` is on disk; `send_now` does not. `emit` and
+//! `explain` only describe the run. The *profile* selects the rules of the paper or of etcd.
+//! A *mutant* is a deliberate bug: `cx.mutant(..)` is false in a correct server.
+//!
+//! # Stages, in the order of reading
+//!
+//! 1. `Server::step` dispatches each event.
+//! 2. `ticks`, `election`: a follower times out, collects votes and becomes the leader.
+//! 3. `requests`, `replication`, `progress`: the leader appends a command and sends it.
+//! 4. `append`: a follower checks, stores and acknowledges it.
+//! 5. `advance_commit`, `apply_committed`: a majority has it, and the client gets its reply.
+//!
+//! `reads`, `install`, `reconfigure` and `transfer` each add one feature. `etcd`, `connections`,
+//! `stalls`, `member_checks` and `new_cluster` matter only for etcd.
+//!
+//! # What must always hold
+//!
+//! - The term never decreases, and a server has one vote in each term.
+//! - A vote or an entry is on disk before the reply that confirms it leaves.
+//! - A leader only appends to its log, and no server deletes a committed entry in a conflict.
+//! - Entries are applied in order, and only when they are committed.
+//!
+//! `consistency` asserts the rules of one server, and `raft::invariants` checks the cluster.
 #![warn(clippy::wildcard_enum_match_arm, reason = "a step considers every message and event")]
 
 mod accessors;
@@ -41,7 +77,9 @@ use crate::kit::{Machine, RequestId};
 use crate::raft::config::Profile;
 use crate::raft::facts::{EtcdFact, Fact, LogEnd, StepDown};
 use crate::raft::message::Message;
-use crate::raft::mutants::{FORGETS_COMMIT, TERM_NOT_DURABLE, WRITES_AFTER_FAILURE};
+use crate::raft::mutants::{
+    FORGETS_COMMIT, TERM_NOT_DURABLE, VOTE_NOT_DURABLE, WRITES_AFTER_FAILURE,
+};
 use crate::raft::roles::Alarm;
 use crate::raft::state::{Delta, Durable, Incoming, Membership, Payload};
 use crate::raft::state::{apply, restore};
@@ -73,9 +111,9 @@ pub struct Server {
     pub(super) last_contact: Instant,
     /// When it may last have confirmed a lease: with a leader's message, or before a restart.
     pub(super) lease_acked_at: Option<Instant>,
-    /// The commit index.
+    /// The highest index known to be committed: `commitIndex`.
     pub(super) commit: u64,
-    /// The last applied index.
+    /// The last applied index: `lastApplied`.
     pub(super) applied: u64,
     pub(super) machine: Machine,
     /// The client request to answer when an index is applied. Empty unless this server is the
@@ -267,7 +305,10 @@ impl Server {
         LogEnd { term: self.durable.log.last_term(), index: self.durable.log.last_index() }
     }
 
-    /// Persists term and vote before any later effect of this step becomes visible.
+    /// Writes `currentTerm` and `votedFor` to disk. Replies that are sent afterwards wait for it.
+    ///
+    /// A server that lost its vote in a crash could vote again in the same term, and so give two
+    /// candidates a majority (§5.2; dissertation §3.8).
     pub(super) fn persist_vote(
         &mut self,
         cx: &Cx<'_>,
@@ -277,15 +318,16 @@ impl Server {
     ) {
         assert!(term >= self.durable.term, "terms never decrease");
         assert!(term > self.durable.term || self.durable.vote.is_none(), "one vote per term");
+
         let delta = Delta::TermAndVote { term, vote };
-        let vote_is_lost = vote.is_some() && cx.mutant(crate::raft::mutants::VOTE_NOT_DURABLE);
-        if vote_is_lost || cx.mutant(TERM_NOT_DURABLE) {
+        if is_unsaved_by_mutant(cx, vote) {
+            // Bug: only the copy in memory changes.
             return sim_engine::Durable::apply(&mut self.durable, &delta);
         }
         out.persist(&mut self.durable, delta);
     }
 
-    /// Becomes a follower in `term`.
+    /// Becomes a follower in `term`, and gives up an election or the leadership (§5.1).
     pub(super) fn become_follower(
         &mut self,
         cx: &mut Cx<'_>,
@@ -297,11 +339,13 @@ impl Server {
         assert!(term >= old, "a server never returns to an earlier term");
         let led = matches!(self.role, Role::Leader(_));
         let was_follower = matches!(self.role, Role::Follower);
+
         if term > old {
             // Only a new term frees the vote: a candidate that gives up has used its own (§5.2).
             self.persist_vote(cx, term, None, out);
         }
         self.role = Role::Follower;
+
         // The next leader can put other commands at these indexes. The clients retry (§8).
         self.awaiting_apply.clear();
         if led {
@@ -312,6 +356,7 @@ impl Server {
                 out.emit(Fact::SteppedDown { why: StepDown::HigherTerm { old, new: term } });
             }
         }
+
         if term > old || !was_follower {
             self.draw_timeout(cx);
             out.emit(Fact::BecameFollower { term });
@@ -360,6 +405,7 @@ impl Server {
         if self.applied == self.commit {
             return;
         }
+
         while self.applied < self.commit {
             // With a mutant, the log can end before the commit index; an invariant reports it.
             let Some(entry) = self.durable.log.entry(self.applied + 1) else { break };
@@ -367,13 +413,16 @@ impl Server {
             let index = self.applied;
             let term = entry.term();
             let changes_members = matches!(entry.payload(), Payload::Members(_));
+
             let executed = apply(&mut self.machine, entry, cx);
             let state = self.machine.state_digest();
             out.emit_now(Fact::Applied { index, term, state, executed });
+
             if changes_members {
                 // In etcd's profile a configuration takes effect only now (`applyConfChange`).
                 self.update_members(cx, out);
             }
+
             if let Role::Leader(leadership) = &self.role
                 && let Some(request_id) = self.awaiting_apply.remove(&index)
                 && let Some(answer) =
@@ -384,10 +433,12 @@ impl Server {
                 leadership.send(request_id.client, reply, out);
             }
         }
+
         self.answer_confirmed_reads(out);
         self.compact_if_due(cx, out);
     }
 
+    /// Handles a write that has reached the disk: a leader's entries, or a candidate's own vote.
     fn on_synced(&mut self, cx: &mut Cx<'_>, ticket: Ticket, out: &mut Out) {
         let last = self.durable.log.last_index();
         if let Role::Leader(leadership) = &mut self.role
@@ -410,4 +461,9 @@ impl Server {
         let leads = matches!(self.role, Role::Leader(_));
         Standing { role, class, leads, epoch: self.durable.term }
     }
+}
+
+/// Returns true if a mutant keeps a new term or vote off the disk.
+fn is_unsaved_by_mutant(cx: &Cx<'_>, vote: Option<NodeId>) -> bool {
+    vote.is_some() && cx.mutant(VOTE_NOT_DURABLE) || cx.mutant(TERM_NOT_DURABLE)
 }

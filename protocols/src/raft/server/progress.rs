@@ -45,9 +45,9 @@ pub struct Leadership {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Progress {
     pub(super) peer: NodeId,
-    /// The highest index known to be on the peer's disk. Never decreases.
+    /// The highest index known to be on the peer's disk: `matchIndex`. Never decreases.
     pub(super) matched: u64,
-    /// The next index to send.
+    /// The next index to send: `nextIndex`.
     pub(super) next: u64,
     pub(super) state: ProgressState,
     /// True if a probe is pending. The next one is sent after its reply or with the next heartbeat.

@@ -106,9 +106,11 @@ impl Server {
             // Not linearizable: this server can lag, or be a deposed leader.
             return read.answer(&self.machine, self.applied, out);
         }
+
         if let Some(mut leader) = self.as_leader() {
             return leader.read_as_leader(cx, Requester::Client(read), out);
         }
+
         match self.leader {
             Some(leader) if cx.config().reads == Reads::ReadIndex => {
                 // The leader only supplies the read index; this server answers (dissertation §6.4).
@@ -173,29 +175,47 @@ impl Server {
 }
 
 impl Leader<'_> {
-    /// Handles a read on the leader. Its commit index is reliable only after an entry of its own
-    /// term is committed.
+    /// Starts a read without a log entry: ReadIndex (§8; dissertation §6.4). The commit index must
+    /// be current, and this server must still lead. `on_read_ack` completes the read.
     fn read_as_leader(&mut self, cx: &Cx<'_>, requester: Requester, out: &mut Out) {
-        let has_own_commit =
-            self.durable.is_of_current_term(self.commit) || cx.mutant(NO_NOOP_READ);
-        if !has_own_commit {
-            // A new leader has all committed entries, but its commit index can lag (§8).
+        // A new leader has all committed entries, but its commit index can lag until it has
+        // committed one of its own term.
+        if cx.mutant(NO_NOOP_READ) {
+            // Bug: the read can miss the last writes of the previous leader.
+        } else if !self.durable.is_of_current_term(self.commit) {
             return self.state.reads.postponed.push(requester);
         }
-        // The target of a leadership transfer can be elected before the lease ends.
-        let has_lease = cx.config().reads == Reads::Lease
-            && cx.monotonic() < self.state.reads.lease_until
-            && self.state.transfer.is_none()
-            && (!self.state.has_sent_timeout_now || cx.mutant(LEASE_AFTER_TIMEOUT_NOW));
-        if has_lease || cx.mutant(LOCAL_READ) || self.members.is_quorum(|id| id == self.id) {
+
+        if cx.mutant(LOCAL_READ) {
+            // Bug: a deposed leader answers, too.
             return self.complete_read(cx, requester, self.commit, out);
         }
-        // Another leader may exist by now. Replies of a quorum to heartbeats sent after the read
-        // arrived rule that out (dissertation §6.4).
+
+        // No other leader can exist during a lease, or if this server is the only voter.
+        if self.has_lease(cx) || self.members.is_quorum(|id| id == self.id) {
+            return self.complete_read(cx, requester, self.commit, out);
+        }
+
+        // Otherwise one may exist by now. Replies of a quorum to heartbeats sent after the read
+        // arrived rule that out.
         self.queue_read(cx, requester);
         self.send_heartbeats(cx, out);
     }
 
+    /// Returns true if a lease confirms the leadership without messages (dissertation §6.4.1).
+    fn has_lease(&self, cx: &Cx<'_>) -> bool {
+        if cx.config().reads != Reads::Lease || cx.monotonic() >= self.state.reads.lease_until {
+            return false;
+        }
+        if cx.mutant(LEASE_AFTER_TIMEOUT_NOW) {
+            return self.state.transfer.is_none();
+        }
+
+        // The target of a leadership transfer can be elected before the lease ends.
+        self.state.transfer.is_none() && !self.state.has_sent_timeout_now
+    }
+
+    /// Notes the commit index as the read index, under an ID that the next heartbeats carry.
     fn queue_read(&mut self, cx: &Cx<'_>, requester: Requester) {
         let index = self.commit;
         let reads = &mut self.state.reads;

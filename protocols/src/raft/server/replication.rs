@@ -15,7 +15,7 @@ use crate::raft::mutants::{
     MATCH_FROM_SENT, NO_BACKTRACK, NO_STEP_DOWN, SELF_COUNT_EARLY,
 };
 use crate::raft::roles::Alarm;
-use crate::raft::state::{Delta, Entry, Payload};
+use crate::raft::state::{Delta, Entry, Payload, VoterCount};
 
 impl Server {
     /// Appends the no-op of a new leader, which also commits all entries before it.
@@ -30,6 +30,7 @@ impl Server {
     pub(super) fn append_own(&mut self, cx: &mut Cx<'_>, entry: Entry, out: &mut Out) {
         assert!(matches!(self.role, Role::Leader(_)), "only a leader creates entries");
         assert_eq!(entry.term(), self.durable.term, "a new entry has the leader's term");
+
         let is_members = matches!(entry.payload(), Payload::Members(_));
         let ticket = out.persist_with_ticket(&mut self.durable, Delta::Append(vec![entry]));
         let last = self.durable.log.last_index();
@@ -40,15 +41,17 @@ impl Server {
         if cx.mutant(SELF_COUNT_EARLY) {
             leadership.own_match = last;
         }
+
         if is_members {
             // In the paper's profile a configuration takes effect now, before it is committed
             // (dissertation §4.1).
             self.note_appended_members(cx, last, out);
         }
+
         if let Some(mut leader) = self.as_leader() {
             leader.replicate(cx, out);
         }
-        if self.is_alone() || cx.mutant(SELF_COUNT_EARLY) || cx.mutant(MATCH_FROM_SENT) {
+        if self.is_alone() || is_counted_early_by_mutant(cx) {
             self.advance_commit(cx, out);
         }
     }
@@ -112,6 +115,8 @@ impl Server {
         self.become_follower(cx, term, None, out);
     }
 
+    /// Handles a follower's reply to AppendEntries (Figure 2, "Leaders"). A success raises its
+    /// `matchIndex`, which can commit entries. A rejection lowers its `nextIndex` for a retry.
     pub(super) fn on_append_reply(
         &mut self,
         cx: &mut Cx<'_>,
@@ -122,49 +127,43 @@ impl Server {
         let Some((mut leader, position)) = self.accept_reply(cx, from, reply.term, out) else {
             return;
         };
-        let progress = &mut leader.state.progress[position];
+
         match reply.result {
             AppendResult::Matches { index, .. } => {
-                let log = &leader.durable.log;
                 // With a mutant, a peer can acknowledge more than the leader has.
-                let index = index.min(log.last_index());
-                // A reply from before the transfer must not end it: the entries are gone.
-                let needs_snapshot = matches!(progress.state, ProgressState::Snapshot { .. })
-                    && index < log.start().index;
-                let was_paused = !progress.is_ready(cx.config().max_inflight);
+                let index = index.min(leader.durable.log.last_index());
+                let was_paused =
+                    !leader.state.progress[position].is_ready(cx.config().max_inflight);
                 let old_commit = leader.commit;
-                progress.end_transfer(index);
-                // In etcd, a late acknowledgement does not end a probe: each would open the window.
-                let is_late = cx.config().profile == Profile::Etcd && index < progress.matched;
-                if !needs_snapshot && !is_late && progress.note_match(index) {
-                    if index > leader.commit {
+
+                if leader.record_match(cx, position, index) {
+                    if index > old_commit {
                         self.advance_commit(cx, out);
                     }
                     // The commit of a configuration can remove the leader.
                     let Some(remaining) = self.as_leader() else { return };
                     leader = remaining;
+
                     // A paused peer has missed the commits meanwhile (`oldPaused` in etcd).
-                    if cx.config().profile == Profile::Etcd
-                        && was_paused
-                        && leader.commit == old_commit
-                    {
+                    let is_etcd = cx.config().profile == Profile::Etcd;
+                    if is_etcd && was_paused && leader.commit == old_commit {
                         leader.send_commit(cx, position, out);
                     }
+
                     leader.send_pending(cx, position, out);
                     leader.send_timeout_now_if_ready(from, out);
                 }
             }
             AppendResult::Conflict { prev_index, hint_index, hint_term } => {
-                // A peer never rejects an index it has acknowledged, and each probe gets one reply.
-                let is_stale = prev_index <= progress.matched
-                    || progress.state == ProgressState::Probe && prev_index + 1 != progress.next
-                    || matches!(progress.state, ProgressState::Snapshot { .. });
-                if !is_stale && !cx.mutant(NO_BACKTRACK) {
+                if cx.mutant(NO_BACKTRACK) {
+                    // Bug: the leader never tries an earlier index.
+                } else if !leader.is_stale_rejection(position, prev_index) {
                     leader.on_conflict(cx, position, (prev_index, hint_index, hint_term), out);
                 }
             }
             AppendResult::Stale => {}
         }
+
         // A rejection confirms the leadership, too: the peer has replied in this term.
         if reply.context != 0 {
             leader.on_read_ack(cx, from, reply.context, out);
@@ -172,33 +171,44 @@ impl Server {
     }
 
     /// Commits the highest index that a majority has on disk, if that entry is from the current
-    /// term.
+    /// term. This is the last rule for leaders in Figure 2 (§5.3, §5.4.2).
     pub(super) fn advance_commit(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Role::Leader(leadership) = &self.role else { return };
-        let counted = self.quorum_members(cx);
+        let members = self.quorum_members(cx);
+        let match_index = |id: NodeId| leadership.matched(self.id, id);
+
         // Most replies commit nothing, and counting is cheaper than sorting.
-        if !counted.is_quorum(|id| leadership.matched(self.id, id) > self.commit) {
+        if !members.is_quorum(|id| match_index(id) > self.commit) {
             return;
         }
-        // Any later leader needs a vote from this majority, which compares logs (§5.4.1).
-        let index = counted.committed(|id| leadership.matched(self.id, id));
+
+        // The highest index on a majority. Any later leader needs a vote from that majority, which
+        // compares logs (§5.4.1).
+        let index = members.committed(match_index);
         let Some(entry) = self.durable.log.entry(index) else { return };
+
         // Figure 8: an entry from an earlier term can be overwritten even if a majority has it. It
         // is committed indirectly, with an entry of the current term.
-        if entry.term() != self.durable.term && !cx.mutant(COMMIT_OLD_TERM) {
+        let term = self.durable.term;
+        if cx.mutant(COMMIT_OLD_TERM) {
+            // Bug: the number of copies alone decides.
+        } else if entry.term() != term {
             return;
         }
-        let copies = counted.count_voters(|id| leadership.matched(self.id, id) >= index);
-        let term = self.durable.term;
-        if cx.mutant(FIRST_COMMIT_NEEDS_ALL) {
-            let is_first = self.durable.log.term_at(self.commit) != Some(term);
-            if is_first && copies != counted.count_voters(|_| true) {
-                return;
-            }
+
+        let copies = members.count_voters(|id| match_index(id) >= index);
+        if self.is_commit_delayed_by_mutant(cx, copies) {
+            return;
         }
-        let value = entry.payload().clone();
-        out.emit_now(Fact::Committed { index, term, value, copies });
+
+        out.emit_now(Fact::Committed { index, term, value: entry.payload().clone(), copies });
         self.raise_commit(cx, index, out);
+        self.on_commit_advanced(cx, out);
+    }
+
+    /// Continues what has waited for a commit: commands, reads and a change of the members.
+    fn on_commit_advanced(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        // etcd announces the index at once; in the paper, the next AppendEntries carries it.
         if cx.config().profile == Profile::Etcd
             && let Some(mut leader) = self.as_leader()
         {
@@ -206,6 +216,7 @@ impl Server {
                 leader.send_commit(cx, position, out);
             }
         }
+
         // The postponed reads use the applied state, so this comes first.
         self.apply_committed(cx, out);
         if let Some(mut leader) = self.as_leader() {
@@ -213,6 +224,18 @@ impl Server {
         }
         self.finish_reconfiguration(cx, out);
     }
+
+    /// Returns true if a mutant makes the first commit of a term wait for all voters.
+    fn is_commit_delayed_by_mutant(&self, cx: &Cx<'_>, copies: VoterCount) -> bool {
+        cx.mutant(FIRST_COMMIT_NEEDS_ALL)
+            && !self.durable.is_of_current_term(self.commit)
+            && copies != self.quorum_members(cx).count_voters(|_| true)
+    }
+}
+
+/// Returns true if a mutant counts copies of an entry in the step that creates it.
+fn is_counted_early_by_mutant(cx: &Cx<'_>) -> bool {
+    cx.mutant(SELF_COUNT_EARLY) || cx.mutant(MATCH_FROM_SENT)
 }
 
 /// The content of an AppendEntries.
@@ -305,6 +328,29 @@ impl Leader<'_> {
             context: self.state.reads.context(),
         };
         self.state.send(progress.peer, Message::Heartbeat(heartbeat), out);
+    }
+
+    /// Records that the peer at `position` has the log up to `index`. Returns false if the reply
+    /// is outdated.
+    fn record_match(&mut self, cx: &Cx<'_>, position: usize, index: u64) -> bool {
+        let progress = &mut self.state.progress[position];
+        // A reply from before the transfer must not end it: the entries are gone.
+        let needs_snapshot = matches!(progress.state, ProgressState::Snapshot { .. })
+            && index < self.durable.log.start().index;
+        progress.end_transfer(index);
+
+        // In etcd, a late acknowledgement does not end a probe: each would open the window.
+        let is_late = cx.config().profile == Profile::Etcd && index < progress.matched;
+        !needs_snapshot && !is_late && progress.note_match(index)
+    }
+
+    /// Returns true if a rejection of `prev_index` answers an earlier message. A peer never
+    /// rejects an index it has acknowledged, and each probe gets one reply.
+    fn is_stale_rejection(&self, position: usize, prev_index: u64) -> bool {
+        let progress = &self.state.progress[position];
+        prev_index <= progress.matched
+            || progress.state == ProgressState::Probe && prev_index + 1 != progress.next
+            || matches!(progress.state, ProgressState::Snapshot { .. })
     }
 
     /// Retries a rejected AppendEntries at the last index where the logs can match. Each round trip

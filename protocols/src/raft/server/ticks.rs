@@ -42,17 +42,22 @@ impl Server {
         self.restart_election_timer(cx, out);
     }
 
-    /// Restarts the election timeout.
+    /// Restarts the election timeout, with a random length. One server then usually times out
+    /// first, and wins before the others become candidates (§5.2).
     pub(super) fn restart_election_timer(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
+        // etcd counts ticks up to the timeout that `draw_timeout` has chosen.
         if are_counted(cx) {
             self.election_elapsed = 0;
             return;
         }
-        let span = cx.config().election_timeout;
+
+        let range = cx.config().election_timeout;
         if cx.mutant(SAME_TIMEOUTS) {
-            return out.set_timer(Alarm::Election, span.min);
+            return out.set_timer(Alarm::Election, range.min);
         }
-        out.set_timer(Alarm::Election, span);
+
+        // The engine draws the length from the range.
+        out.set_timer(Alarm::Election, range);
     }
 
     /// Starts the ticks. The first one comes after a random part of a tick, as servers do not start

@@ -21,9 +21,9 @@ const TERM_MAX: u64 = 1_000_000_000;
 /// The persistent state of a server. That of a client is always empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Durable {
-    /// The latest term the server has seen. Never decreases.
+    /// The latest term the server has seen: `currentTerm`. Never decreases.
     pub term: u64,
-    /// The candidate that received the server's vote in the current term.
+    /// The candidate that received the server's vote in the current term: `votedFor`.
     pub vote: Option<NodeId>,
     /// The log.
     pub log: Log,
