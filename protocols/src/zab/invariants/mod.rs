@@ -1,5 +1,13 @@
 //! The invariants of ZAB. Junqueira, Reed and Serafini define integrity, total order, agreement and
 //! the three forms of primary order; equal states at each index imply total order and agreement.
+//!
+//! `all` lists them. In the order of reading:
+//!
+//! 1. The broadcast: `replicated`, `order`.
+//! 2. A change of the leader: `epochs`, `discovery`, `histories`.
+//! 3. What clients see: `consistency`, `sessions`, `pipelines`, `watches`, `notifications`.
+//! 4. The end of a session, neither early nor late: `expiry`, `abandoned`.
+//! 5. Progress after the faults have ended: `liveness` and `answers`, with the bounds of `timing`.
 
 mod abandoned;
 mod answers;

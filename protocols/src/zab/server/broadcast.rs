@@ -15,7 +15,11 @@ use crate::zab::roles::Alarm;
 use crate::zab::state::{Call, Change, Delta, Entry, Session, Txn, Zxid};
 
 impl Server {
-    /// Converts a request into a transaction.
+    /// Checks a client's write, converts it into a transaction and proposes that
+    /// (`PrepRequestProcessor`). `seq` is the number of the call in its session.
+    ///
+    /// The transaction is applied after all open proposals, so it is checked against their result
+    /// (`ZooKeeperServer.outstandingChanges`). Otherwise two conditional writes could both succeed.
     pub(super) fn request(
         &mut self,
         cx: &mut Cx<'_>,
@@ -24,17 +28,21 @@ impl Server {
         out: &mut Out,
     ) {
         let Role::Leader(leader) = &mut self.role else { return };
-        // The transaction is applied after all open proposals, so it is checked against their
-        // result (`ZooKeeperServer.outstandingChanges`).
+
+        // `leader.prepared` is the tree after all proposals; `self.tree` has only committed ones.
         let tree = if cx.mutant(CHECK_WITHOUT_PROPOSALS) { &self.tree } else { &leader.prepared };
         let change = tree.prepare(session, &call);
+
+        // A session ends at the proposal, so that its client cannot resume it before the commit.
         if change == Change::CloseSession {
             leader.sessions.remove(session);
             out.emit_now(Fact::SessionClosed { client: session.client, session: session.number });
         }
+
         self.propose(cx, (session, seq), change, out);
     }
 
+    /// Gives a change the next zxid, sends it to the followers and logs it (`Leader.propose`).
     pub(super) fn propose(
         &mut self,
         cx: &mut Cx<'_>,
@@ -50,16 +58,19 @@ impl Server {
         }
         let stays_open = change == Change::CloseSession && leader.sessions.is_open(session);
         assert!(!stays_open, "no client can resume a session whose end is proposed");
+
         let zxid = leader.last.next();
         // A carry would produce an epoch that no quorum has accepted. An election starts a new
         // epoch and resets the counter (`Leader.propose`).
         if zxid.counter == Zxid::COUNTER_MAX && !cx.mutant(COUNTER_OVERFLOW) {
             return self.stop_leading(cx, "the counter of the zxid is used up", out);
         }
+
         let txn = Txn { zxid, session: Some(session), seq, change };
         leader.last = zxid;
         leader.prepared.apply(&txn);
         let entry = Entry::new(zxid.epoch, txn);
+
         // A follower that still synchronizes needs the proposal, too: the history on its way ends
         // before it.
         let stage = if cx.mutant(PROPOSE_TO_SYNCED_ONLY) {
@@ -73,6 +84,7 @@ impl Server {
                 leader.send(*id, Message::Proposal(entry.clone()), out);
             }
         }
+
         if self.after_error.is_some() {
             // The followers can still commit it.
             return self.durable.log.append(&[entry]);

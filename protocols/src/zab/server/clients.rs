@@ -111,6 +111,8 @@ impl Server {
         }
     }
 
+    /// Dispatches a packet of a client. Each one keeps its session alive: the leader notes that at
+    /// once, and a learner reports it in its next reply to a ping.
     pub(super) fn on_client_message(
         &mut self,
         cx: &mut Cx<'_>,
@@ -129,6 +131,7 @@ impl Server {
                 }
             }
         }
+
         match message {
             Message::ClientRequest { seq, call } => {
                 if cx.mutant(READS_OVERTAKE) && !call.is_write() {
@@ -162,7 +165,8 @@ impl Server {
         }
     }
 
-    /// Opens a session, or continues one. A client never sees data older than what it has seen.
+    /// Opens a session for a client, or continues its `session`. Refuses the client if it has
+    /// `seen` a later zxid than this server has applied (`ZooKeeperServer.processConnectRequest`).
     fn on_connect(
         &mut self,
         cx: &mut Cx<'_>,
@@ -170,19 +174,25 @@ impl Server {
         (session, timeout, seen): (Option<Session>, Duration, Zxid),
         out: &mut Out,
     ) {
+        // Reads are local, so a server that lags would take the client back in time.
         let zxid = self.applied_zxid();
-        // Reads are local, so a server that lags would take the client back in time
-        // (`ZooKeeperServer.processConnectRequest`).
-        if seen > zxid && !cx.mutant(ACCEPT_AHEAD_CLIENT) {
+        if cx.mutant(ACCEPT_AHEAD_CLIENT) {
+            // Bug: the client can read older data than before.
+        } else if seen > zxid {
             out.emit_now(Fact::SessionRefused { client, seen, zxid });
             out.close(LinkId::accepted(client, Port::Client));
             self.clients.remove(client);
             return;
         }
+
+        // A new session gets a unique number.
         let known = session.unwrap_or_else(|| Session { client, number: cx.nonce() });
         if let Some(connection) = self.clients.open.get_mut(&client) {
             connection.session = Some(known);
         }
+
+        // Only the leader creates a session, or confirms that one is still open. In each case,
+        // `on_revalidated` replies to the client.
         match (&mut self.role, session) {
             (Role::Leader(_), None) => self.create_session(cx, (known, timeout), self.id, out),
             (Role::Leader(leader), Some(session)) => {
@@ -256,6 +266,8 @@ impl Server {
         leader.sessions.is_open(session)
     }
 
+    /// Passes a write or a `sync` to the leader, which can be this server. The leader disconnects
+    /// a client whose session has moved to another server.
     fn forward(
         &mut self,
         cx: &mut Cx<'_>,

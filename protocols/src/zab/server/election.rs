@@ -139,20 +139,25 @@ impl Server {
         self.wait_for_votes(out);
     }
 
-    /// Returns `true` if a vote beats another one: by epoch, then by zxid, then by server id.
+    /// Returns `true` if a vote beats another one: by current epoch, then by last zxid, then by
+    /// server id (`FastLeaderElection.totalOrderPredicate`).
+    ///
+    /// The latest history of a quorum has every committed transaction, so the winner needs none
+    /// from its followers. The id only breaks ties.
     fn is_better(&self, cx: &Cx<'_>, vote: &Vote, than: &Vote) -> bool {
+        // An observer begins with a vote for itself, but cannot lead.
         if !self.ensemble.is_voter(than.leader) {
-            // An observer only pretends to vote.
             return true;
         }
         if cx.mutant(VOTE_WITHOUT_ZXID) {
             return (vote.epoch, vote.leader) > (than.epoch, than.leader);
         }
-        // The latest history of a quorum has every committed transaction, so the winner needs none
-        // from its followers. The id only breaks ties (`totalOrderPredicate`).
+
         (vote.epoch, vote.zxid, vote.leader) > (than.epoch, than.zxid, than.leader)
     }
 
+    /// Handles the vote of another server: answers it if the sender lags behind, and counts it
+    /// during an election (`FastLeaderElection.lookForLeader`).
     pub(super) fn on_notification(
         &mut self,
         cx: &mut Cx<'_>,
@@ -163,6 +168,7 @@ impl Server {
         let Vote { leader, zxid, epoch: peer_epoch } = theirs.vote;
         let round = theirs.round;
         out.emit_now(Fact::NotificationReceived { from, leader, zxid, peer_epoch, round });
+
         let is_looking = matches!(self.role, Role::Looking);
         let is_late = theirs.state == PeerState::Looking && round < self.election.round;
         // Votes are broadcast only to voters, and only during an election. An observer or a server
@@ -174,9 +180,13 @@ impl Server {
             let vote = self.notification();
             self.peers.send(cx, from, vote, out);
         }
+
+        // Only votes by voters and for voters count.
         if !is_looking || !self.ensemble.is_voter(from) || !self.ensemble.is_voter(leader) {
             return;
         }
+
+        // Once a quorum agrees, only a better vote reopens the election.
         if self.election.is_finalizing {
             if !self.is_better(cx, &theirs.vote, &self.election.vote) {
                 // The silence has to last for the whole time.
@@ -185,6 +195,7 @@ impl Server {
             self.election.is_finalizing = false;
             out.cancel_timer(Alarm::Finalize);
         }
+
         self.wait_for_votes(out);
         match theirs.state {
             PeerState::Looking if is_late => {}
@@ -210,12 +221,14 @@ impl Server {
         } else {
             self.election.vote
         };
+
         let is_better = self.is_better(cx, &theirs.vote, &own);
         if is_better {
             let Vote { leader, zxid, .. } = theirs.vote;
             out.emit_now(Fact::VoteChanged { to: leader, zxid });
         }
         self.election.vote = if is_better { theirs.vote } else { own };
+
         if is_better || is_new_round {
             self.broadcast_vote(cx, out);
         }

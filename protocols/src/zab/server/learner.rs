@@ -77,8 +77,11 @@ impl Server {
         self.start_over(cx, out);
     }
 
+    /// Dispatches a packet of the leader. They arrive in this order: LEADERINFO; DIFF, TRUNC or
+    /// SNAP; NEWLEADER; UPTODATE. Proposals and commits can precede UPTODATE.
     pub(super) fn on_leader_message(&mut self, cx: &mut Cx<'_>, message: Message, out: &mut Out) {
         let Role::Learner(learner) = &mut self.role else { return };
+
         // A packet that waited for the disk of the leader can be meant for an earlier connection.
         // Each one begins with LEADERINFO, and has only one.
         match (&message, learner.phase) {
@@ -89,6 +92,7 @@ impl Server {
             (_, Phase::Discovery) => return,
             _ => {}
         }
+
         match message {
             Message::Proposal(_) | Message::Inform(_) | Message::Ping
                 if self.after_error.is_some() =>
@@ -129,29 +133,36 @@ impl Server {
             // Others are not sent to learners.
             _ => {}
         }
+
         self.await_leader(cx, out);
     }
 
+    /// Handles LEADERINFO, the paper's NEWEPOCH: accepts the epoch of the leader unless a higher
+    /// one is accepted already, and replies with ACKEPOCH (`Learner.registerWithLeader`).
     fn on_epoch(&mut self, cx: &mut Cx<'_>, epoch: u64, out: &mut Out) {
         assert_eq!(self.phase(), Some(Phase::Discovery), "a learner accepts one epoch per leader");
         let accepted = self.durable.accepted_epoch;
-        // The leader of the accepted epoch relies on this server to follow no earlier one
-        // (`Learner.registerWithLeader`).
-        if epoch < accepted && !cx.mutant(NO_EPOCH_CHECK) {
+
+        // The leader of the accepted epoch relies on this server to follow no earlier one.
+        if cx.mutant(NO_EPOCH_CHECK) {
+            // Bug: any epoch is accepted.
+        } else if epoch < accepted {
             return self.leave_leader(cx, out);
         }
-        // A server that accepts an epoch again may have supported another leader with it.
-        let current = (epoch != accepted).then_some(self.durable.current_epoch);
-        if epoch != accepted {
-            if cx.mutant(EPOCH_NOT_DURABLE) {
-                self.durable.accepted_epoch = epoch;
-            } else {
-                self.store_epoch(Delta::AcceptedEpoch(epoch), out);
-            }
+
+        // The reply waits for this write, so the acceptance outlasts a crash.
+        let is_new = epoch != accepted;
+        if cx.mutant(EPOCH_NOT_DURABLE) {
+            self.durable.accepted_epoch = epoch;
+        } else if is_new {
+            self.store_epoch(Delta::AcceptedEpoch(epoch), out);
         }
         assert_eq!(self.durable.accepted_epoch, epoch, "the acknowledged epoch is recorded");
         self.enter(Phase::Synchronization, out);
-        // The reply waits for the disk, so the acceptance outlasts a crash.
+
+        // A server that accepts an epoch again may have supported another leader with it. It omits
+        // its current epoch, and the leader does not count it for the quorum.
+        let current = is_new.then_some(self.durable.current_epoch);
         self.to_leader(Message::AckEpoch { epoch, current, last: self.history_end(cx) }, out);
     }
 
@@ -164,6 +175,7 @@ impl Server {
         }
     }
 
+    /// Keeps the transactions that this server lacks in memory, until NEWLEADER logs them.
     fn receive(&mut self, sync: Sync) {
         if let Role::Learner(learner) = &mut self.role {
             learner.received = sync.entries;
@@ -171,73 +183,97 @@ impl Server {
         }
     }
 
-    /// Removes the transactions that the leader does not have.
+    /// Handles TRUNC: removes the transactions after `keep` from the log and from the tree, and
+    /// takes the leader's from `sync` instead (`Learner.syncWithLeader`).
+    ///
+    /// The leader has every committed transaction, so the removed ones were only proposed.
     fn on_trunc(&mut self, cx: &mut Cx<'_>, keep: Zxid, sync: Sync, out: &mut Out) {
         let Role::Learner(learner) = &self.role else { return };
         let leader = learner.leader;
+
+        // The log is addressed by index, and sorted by zxid.
         let log = &self.durable.log;
-        let kept = log.entries().partition_point(|entry| entry.payload().zxid <= keep);
-        let after = log.start().index + u64::try_from(kept).unwrap_or(u64::MAX);
-        let removed = log.entries_after(after, u32::MAX);
-        let words: Vec<_> = removed.iter().map(|entry| entry.payload().zxid.to_string()).collect();
-        let last = removed.last().cloned();
-        // The leader has every committed transaction, so these were only proposed.
-        out.persist(&mut self.durable, Delta::TruncateAfter(after));
-        out.emit(Fact::LogTruncated { dropped: words.join(", "), after: keep, leader });
-        if let Some(late) = last
-            && cx.mutant(WRITER_SURVIVES)
-        {
-            out.persist(&mut self.durable, Delta::Append(late));
+        let kept_count = log.entries().partition_point(|entry| entry.payload().zxid <= keep);
+        let last_kept = log.start().index + u64::try_from(kept_count).unwrap_or(u64::MAX);
+        let removed = log.entries_after(last_kept, u32::MAX);
+        let dropped = describe_zxids(removed);
+        let kept_by_mutant =
+            if cx.mutant(WRITER_SURVIVES) { removed.last().cloned() } else { None };
+
+        out.persist(&mut self.durable, Delta::TruncateAfter(last_kept));
+        out.emit(Fact::LogTruncated { dropped, after: keep, leader });
+        if let Some(entry) = kept_by_mutant {
+            out.persist(&mut self.durable, Delta::Append(entry));
         }
+
+        // The tree contains the removed transactions. They cannot be undone, so it is built again
+        // from the disk (`ZKDatabase.truncateLog`).
         if cx.mutant(TRUNC_LOG_ONLY) {
-            self.applied = after;
+            self.applied = last_kept;
         } else {
-            // The tree contains the removed transactions, and they cannot be undone
-            // (`ZKDatabase.truncateLog`).
             self.reload();
         }
+
         self.receive(sync);
     }
 
-    /// Stores the history, then the epoch, then acknowledges it. A crash in between must not leave
-    /// the epoch without its history.
+    /// Handles NEWLEADER: stores the history, then the epoch, then acknowledges both
+    /// (`Learner.syncWithLeader`). The paper stores both atomically; here the order makes a crash
+    /// in between harmless.
     fn on_new_leader(&mut self, cx: &mut Cx<'_>, epoch: u64, out: &mut Out) {
-        let Role::Learner(learner) = &mut self.role else { return };
+        let Role::Learner(learner) = &self.role else { return };
         assert_ne!(learner.phase, Phase::Discovery, "NEWLEADER follows LEADERINFO");
-        let ack = Message::Ack { zxid: Zxid::new(epoch, 0) };
         let link = LinkId::dialed(learner.leader, Port::Quorum);
+        let ack = Message::Ack { zxid: Zxid::new(epoch, 0) };
+
+        if cx.mutant(ACK_NEWLEADER_UNLOGGED) {
+            // Bug: step 3 comes first.
+            out.transmit_now(link, ack);
+            self.store_history(cx, out);
+            return self.store_epoch(Delta::CurrentEpoch(epoch), out);
+        }
+        if cx.mutant(EPOCH_BEFORE_LOG) {
+            // Bug: step 2 comes first.
+            out.persist(&mut self.durable, Delta::CurrentEpoch(epoch));
+            self.store_history(cx, out);
+            return out.transmit(link, ack);
+        }
+
+        // 1. The history that DIFF, TRUNC or SNAP has brought.
+        self.store_history(cx, out);
+
+        // 2. The epoch. Votes compare it first: with the epoch but not its history, this server
+        // could win an election and erase committed transactions.
+        self.store_epoch(Delta::CurrentEpoch(epoch), out);
+        assert_eq!(self.durable.current_epoch, epoch, "the acknowledged history has its epoch");
+
+        // 3. The acknowledgement. It waits for the disk, since the leader commits the history then.
+        out.transmit(link, ack);
+    }
+
+    /// Writes what the leader has sent before NEWLEADER: a snapshot, if any, then transactions.
+    fn store_history(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        let Role::Learner(learner) = &mut self.role else { return };
         let snapshot = learner.snapshot.take();
         let received = std::mem::take(&mut learner.received);
         learner.has_history = true;
         learner.has_snapshot_to_write = snapshot.is_some();
-        if cx.mutant(ACK_NEWLEADER_UNLOGGED) {
-            out.transmit_now(link, ack.clone());
-        }
-        if cx.mutant(EPOCH_BEFORE_LOG) {
-            out.persist(&mut self.durable, Delta::CurrentEpoch(epoch));
-        }
+
         if let Some(snapshot) = snapshot {
             self.applied = snapshot.last.index;
             self.first_cached = snapshot.last.index + 1;
             out.persist(&mut self.durable, Delta::Replace(snapshot));
         }
+
         if cx.mutant(COMMITTED_HOLE) && !received.is_empty() {
+            // Bug: as a leader, this server will leave these transactions out of a DIFF.
             let last = self.durable.log.last_index();
             let length = u64::try_from(received.len()).unwrap_or(0);
             self.uncached = (last + 1, last + length);
         }
+
         for entry in received {
             out.persist(&mut self.durable, Delta::Append(entry));
-        }
-        // Votes compare the epoch first. With the epoch but not its history, this server could win
-        // an election and erase committed transactions.
-        if !cx.mutant(EPOCH_BEFORE_LOG) {
-            self.store_epoch(Delta::CurrentEpoch(epoch), out);
-        }
-        assert_eq!(self.durable.current_epoch, epoch, "the acknowledged history has its epoch");
-        // The leader commits the history on this acknowledgement, so it waits for the disk.
-        if !cx.mutant(ACK_NEWLEADER_UNLOGGED) {
-            out.transmit(link, ack);
         }
     }
 
@@ -248,14 +284,19 @@ impl Server {
         self.serve(out);
     }
 
+    /// Handles PROPOSAL: logs the transaction and acknowledges it. Only its COMMIT changes the
+    /// tree (`FollowerZooKeeperServer.logRequest`).
     fn on_proposal(&mut self, cx: &Cx<'_>, entry: Entry, out: &mut Out) {
         assert!(!self.has_disk_error(), "no proposal is logged after a failed write");
         let ack = Message::Ack { zxid: entry.payload().zxid };
+
         if cx.mutant(ACK_BEFORE_FSYNC) {
+            // Bug: no message waits for a lazy write.
             out.persist_lazily(&mut self.durable, Delta::Append(entry));
         } else {
             out.persist(&mut self.durable, Delta::Append(entry));
         }
+
         // The ACK waits for the disk: the leader counts it as a durable copy (ZAB paper, phase 3).
         self.to_leader(ack, out);
     }
@@ -272,4 +313,10 @@ impl Server {
             self.deliver(cx, self.committed, out);
         }
     }
+}
+
+/// Lists the zxids of transactions, for a fact.
+fn describe_zxids(entries: &[Entry]) -> String {
+    let words: Vec<_> = entries.iter().map(|entry| entry.payload().zxid.to_string()).collect();
+    words.join(", ")
 }

@@ -1,4 +1,48 @@
 //! A server: its state, the dispatch of events, and the transactions it applies.
+//!
+//! # Terms
+//!
+//! A *learner* is a follower or an observer. The *history* is the log of transactions, and the
+//! *tree* is the data that results from it. The *accepted epoch* (`f.p` in the paper) is the last
+//! one that a server has agreed to; the *current epoch* (`f.a`) is the last one whose history it
+//! has. Messages have the names of ZooKeeper:
+//!
+//! | phase | paper | here | sender |
+//! |---|---|---|---|
+//! | election | (leader oracle) | `Notification` | each server |
+//! | discovery | CEPOCH | `FollowerInfo` | learner |
+//! | | NEWEPOCH | `LeaderInfo` | leader |
+//! | | ACK-E | `AckEpoch`, with the last zxid instead of the history | learner |
+//! | synchronization | NEWLEADER | `Diff`, `Trunc` or `Snap`, then `NewLeader` | leader |
+//! | | ACK-LD | `Ack` with counter 0 | learner |
+//! | | COMMIT-LD | `UpToDate` | leader |
+//! | broadcast | PROPOSE | `Proposal` | leader |
+//! | | ACK | `Ack` | follower |
+//! | | COMMIT | `Commit`; `Inform` for an observer | leader |
+//!
+//! A *step* handles one event, and lists its effects in `out`. `transmit` and `to_leader` wait
+//! until each earlier `persist` is on disk; their forms with `_now` do not. `emit` and `explain`
+//! only describe the run. A *mutant* is a deliberate bug: `cx.mutant(..)` is false in a correct
+//! server.
+//!
+//! # Stages, in the order of reading
+//!
+//! 1. `election`: a quorum agrees on the server with the latest history.
+//! 2. `discovery`: that server has a quorum accept a new epoch.
+//! 3. `synchronization`: it brings a quorum to its history.
+//! 4. `broadcast`: it proposes and commits transactions, while `upkeep` checks its quorum.
+//!
+//! `learner` has the other side of 2 to 4, and `start_over` returns to 1. `clients`, `sessions` and
+//! `watches` build the service of ZooKeeper on top.
+//!
+//! # What must always hold
+//!
+//! - A server follows no leader of an epoch below its accepted one.
+//! - A history is on disk before its current epoch, and both before their acknowledgement.
+//! - Transactions are committed in zxid order, each when a quorum has it on disk.
+//! - A server has clients only in the broadcast phase: before it, the tree can contain proposals.
+//!
+//! `consistency` asserts the rules of one server, and `zab::invariants` checks the ensemble.
 
 mod broadcast;
 mod clients;

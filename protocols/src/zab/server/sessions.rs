@@ -104,7 +104,7 @@ fn due(cx: &Cx<'_>) -> Instant {
 }
 
 /// Sets the timer for the end of the current tick.
-pub(super) fn set_expiry(cx: &Cx<'_>, out: &mut Out) {
+pub(super) fn set_expiry_timer(cx: &Cx<'_>, out: &mut Out) {
     let rest = expiry(cx, Duration::ZERO).since(cx.monotonic());
     // With a drifting clock the timer can be early by a rounding error.
     out.set_timer(Alarm::Expiry, rest.max(Duration::micros(1)));
@@ -124,22 +124,34 @@ fn report_bound(cx: &Cx<'_>, client: NodeId, has_expired: bool, out: &mut Out) {
 }
 
 impl Server {
+    /// Proposes the end of each session whose client has been silent for its timeout. Runs once a
+    /// tick (`SessionTrackerImpl.run`).
+    ///
+    /// Only the leader does this: a client that is silent at one follower may have moved to
+    /// another, and all followers report their clients to the leader.
     pub(super) fn expire_sessions(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         let Role::Leader(leader) = &mut self.role else { return };
-        set_expiry(cx, out);
+        set_expiry_timer(cx, out);
+
         for session in leader.sessions.take_expired(due(cx)) {
-            out.explain_wait(|| {
-                let asked =
-                    cx.node_list().node_spec(session.client).role.wanted_timeout(cx.config());
-                Some(waits::for_session(cx.config().granted(asked)))
-            });
-            report_bound(cx, session.client, true, out);
-            let Session { client, number } = session;
-            let is_earlier = self.leader().is_some_and(|own| own.sessions.has_client(client));
-            out.emit_now(Fact::SessionExpired { client, session: number, is_earlier });
+            self.report_expiry(cx, session, out);
             // The expiry is a transaction, so all servers delete ephemeral nodes at the same zxid.
+            // No call of the client has caused it, so its sequence number is 0.
             self.propose(cx, (session, 0), Change::CloseSession, out);
         }
+    }
+
+    /// Reports that a session has expired, and after which timeout.
+    fn report_expiry(&self, cx: &Cx<'_>, session: Session, out: &mut Out) {
+        let Session { client, number } = session;
+        out.explain_wait(|| {
+            let asked = cx.node_list().node_spec(client).role.wanted_timeout(cx.config());
+            Some(waits::for_session(cx.config().granted(asked)))
+        });
+        report_bound(cx, client, true, out);
+
+        let is_earlier = self.leader().is_some_and(|own| own.sessions.has_client(client));
+        out.emit_now(Fact::SessionExpired { client, session: number, is_earlier });
     }
 
     pub(super) fn create_session(

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use sim_engine::NodeId;
 
-use super::sessions::set_expiry;
+use super::sessions::set_expiry_timer;
 use super::upkeep::set_tick;
 use super::{Cx, HandlerStage, Out, Phase, Role, Server};
 use crate::kit::LogStart;
@@ -119,7 +119,7 @@ impl Server {
         self.election.vote.epoch = epoch;
         out.cancel_timer(Alarm::Init);
         set_tick(cx, out);
-        set_expiry(cx, out);
+        set_expiry_timer(cx, out);
         out.emit_now(Fact::NewEpoch { epoch, supporters, last });
         out.emit_now(Fact::HistoryCommitted { epoch, last, index });
         self.serve(out);
