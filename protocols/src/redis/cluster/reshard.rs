@@ -72,7 +72,8 @@ impl Resharding {
         }
     }
 
-    /// Returns `None` when the tool ends.
+    /// Sends the command of the current step once its server is connected, and begins the next step
+    /// at the reply. Returns `None` when the tool ends.
     pub(super) fn step(mut self, cx: &Cx<'_>, event: EventOf, out: &mut Out) -> Option<Self> {
         let (step, at, command) = self.command();
         match event {
@@ -84,6 +85,7 @@ impl Resharding {
             }
             Event::Received { link, message: Message::Reply { reply, .. } } if link.peer == at => {
                 out.close(link);
+
                 // A source that has lost its last slot is a replica by now.
                 let is_replica =
                     |why: &String| self.step == Step::AssignAtSource && why.contains(ONLY_MASTERS);
@@ -102,6 +104,7 @@ impl Resharding {
                         self.next(cx, reply, out)?
                     }
                 };
+
                 out.dial(self.command().1, Port::Migration);
             }
             _ => {}
@@ -109,19 +112,35 @@ impl Resharding {
         Some(self)
     }
 
+    /// Returns the step that follows a successful `reply`, or `None` after the last one
+    /// (`clusterManagerMoveSlot` in `redis-cli`).
+    ///
+    /// The slot changes its owner only when the source has no key of it left: no client would be
+    /// sent to such a key again.
     fn next(&self, cx: &Cx<'_>, reply: Reply, out: &mut Out) -> Option<Step> {
-        Some(match (&self.step, reply) {
-            (Step::Importing, _) => Step::Migrating,
-            (Step::MoveKeys(..), _) if cx.mutant(CLOSE_EARLY) => Step::AssignAtTarget,
-            (Step::Migrating | Step::MoveKeys(..), _) => Step::ListKeys,
-            (Step::ListKeys, Reply::List(keys)) if !keys.is_empty() => Step::MoveKeys(keys, false),
-            (Step::ListKeys, _) => Step::AssignAtTarget,
-            (Step::AssignAtTarget, _) => Step::AssignAtSource,
-            (Step::AssignAtSource, _) => {
+        if cx.mutant(CLOSE_EARLY) && matches!(self.step, Step::MoveKeys(..)) {
+            // Bug: only the first batch of keys moves.
+            return Some(Step::AssignAtTarget);
+        }
+
+        match self.step {
+            // Open the slot, at the target first: it must accept what the source redirects.
+            Step::Importing => Some(Step::Migrating),
+
+            // List and move batches of keys, until the list is empty.
+            Step::Migrating | Step::MoveKeys(..) => Some(Step::ListKeys),
+            Step::ListKeys => match reply {
+                Reply::List(keys) if !keys.is_empty() => Some(Step::MoveKeys(keys, false)),
+                _ => Some(Step::AssignAtTarget),
+            },
+
+            // Assign the slot to the target, at both ends.
+            Step::AssignAtTarget => Some(Step::AssignAtSource),
+            Step::AssignAtSource => {
                 ClusterFact::ReshardDone { slot: self.task.slot.into(), to: self.target }.emit(out);
-                return None;
+                None
             }
-        })
+        }
     }
 }
 

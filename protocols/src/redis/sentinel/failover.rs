@@ -2,6 +2,7 @@
 
 use sim_engine::{Duration, Instant, NodeId};
 
+use super::election::Count;
 use super::instance::about;
 use super::link::number;
 use super::mutants::{
@@ -146,61 +147,75 @@ impl Sentinel {
         }
     }
 
+    /// Goes on to the selection if this Sentinel is elected, or gives up after the election
+    /// timeout (`sentinelFailoverWaitStart`).
     fn wait_for_votes(&mut self, cx: &mut Cx<'_>, now: Instant, out: &mut Out) {
-        let result = self.count_votes(cx, out);
-        let votes = result.votes;
-        let known = result.known;
-        let needed = result.needed;
+        let Count { first, votes, known, needed } = self.count_votes(cx, out);
+        let Failover { epoch, is_forced, .. } = self.failover;
         let of = self.master.subject(self.master.node);
-        let epoch = self.failover.epoch;
-        let is_forced = self.failover.is_forced;
-        // `SENTINEL FAILOVER` needs no votes, so its epoch can have a second leader
-        // (`sentinelFailoverWaitStart`).
-        if is_forced || result.first == self.id && votes >= needed {
+
+        // `SENTINEL FAILOVER` needs no votes, so its epoch can have a second leader.
+        let has_won = first == self.id && votes >= needed;
+        if has_won || is_forced {
             let elected = SentinelEvent::ElectedLeader { of, votes, known, epoch, is_forced };
             out.emit(Fact::Sentinel(elected));
             self.enter(Phase::SelectSlave, now);
             out.emit(about("+failover-state-select-slave", of));
             return;
         }
+        if cx.mutant(ENDLESS_ELECTION) {
+            return;
+        }
+
         let timeout = ELECTION_TIMEOUT.min(cx.config().sentinel.failover_timeout);
-        if self.failover.started_at.is_some_and(|at| now.since(at) > timeout)
-            && !cx.mutant(ENDLESS_ELECTION)
-        {
+        if self.failover.started_at.is_some_and(|at| now.since(at) > timeout) {
             out.emit(Fact::Sentinel(SentinelEvent::NotElected { of, votes, known, needed }));
-            out.explain(|| few_votes(votes, known, cx.config()));
-            out.explain_wait(|| {
-                let found =
-                    self.sentinels_that(|peer| peer.vote.is_some_and(|(_, at)| at == epoch));
-                let all = self.sentinels_that(|_| true);
-                let is_minority = found.len() * 2 <= all.len();
-                is_minority.then(|| lack_of_voters(all, |id| found.contains(&id)))
-            });
+            self.explain_failed_election(cx, votes, known, out);
             self.abort_failover(cx, now, out);
         }
     }
 
+    /// Says that votes are missing, and whose if only a minority has voted.
+    fn explain_failed_election(&self, cx: &Cx<'_>, votes: u32, known: u32, out: &mut Out) {
+        out.explain(|| few_votes(votes, known, cx.config()));
+        out.explain_wait(|| {
+            let epoch = self.failover.epoch;
+            let found = self.sentinels_that(|peer| peer.vote.is_some_and(|(_, at)| at == epoch));
+            let all = self.sentinels_that(|_| true);
+            let is_minority = found.len() * 2 <= all.len();
+            is_minority.then(|| lack_of_voters(all, |id| found.contains(&id)))
+        });
+    }
+
+    /// Selects the replica to promote, or gives up without one (`sentinelFailoverSelectSlave`).
     fn select_slave(&mut self, cx: &Cx<'_>, now: Instant, out: &mut Out) {
         let Some((node, why)) = self.select(cx) else {
-            let of = self.master.subject(self.master.node);
-            let why = self.exclusions(cx);
-            out.emit(Fact::Sentinel(SentinelEvent::NoGoodSlave { of, why }));
-            self.explain_exclusions(cx, out);
-            out.explain_wait(|| {
-                let replicas = self.replicas.iter().map(|replica| replica.instance.node);
-                Some(waits::lack_of_replicas(replicas.collect()))
-            });
+            self.report_no_good_slave(cx, out);
             self.abort_failover(cx, now, out);
             return;
         };
+
         let of = self.slave(node);
         self.failover.promoted = Some(node);
         out.emit(Fact::Sentinel(SentinelEvent::SelectedSlave { of, why }));
         self.enter(Phase::SendSlaveofNoone, now);
         out.emit(about("+failover-state-send-slaveof-noone", of));
+
         if cx.mutant(ANNOUNCE_EARLY) {
             self.announce(cx);
         }
+    }
+
+    /// Reports why no replica can be promoted.
+    fn report_no_good_slave(&self, cx: &Cx<'_>, out: &mut Out) {
+        let of = self.master.subject(self.master.node);
+        let why = self.exclusions(cx);
+        out.emit(Fact::Sentinel(SentinelEvent::NoGoodSlave { of, why }));
+        self.explain_exclusions(cx, out);
+        out.explain_wait(|| {
+            let replicas = self.replicas.iter().map(|replica| replica.instance.node);
+            Some(waits::lack_of_replicas(replicas.collect()))
+        });
     }
 
     const fn slave(&self, node: NodeId) -> Subject {
@@ -255,15 +270,17 @@ impl Sentinel {
         true
     }
 
-    /// The promoted replica has reported that it is a master.
+    /// Announces and saves the new master, once the promoted replica has reported that role.
     pub(super) fn on_promoted(&mut self, cx: &Cx<'_>, node: NodeId, now: Instant, out: &mut Out) {
         assert_eq!(self.failover.promoted, Some(node), "only the selected replica is promoted");
         out.explain_wait(|| Some(waits::for_promotion(node, now.since(self.failover.since))));
+
         // Not earlier: if the promotion failed, Sentinels and clients would switch to a replica.
         self.announce(cx);
         self.enter(Phase::ReconfSlaves, now);
         // A restart ends the failover, but must not bring back the old master.
         self.save(out);
+
         let of = self.slave(node);
         let epoch = self.failover.epoch;
         out.emit(Fact::Sentinel(SentinelEvent::PromotedSlave { of, epoch }));
@@ -271,12 +288,21 @@ impl Sentinel {
         out.emit(about("+failover-state-reconf-slaves", of));
     }
 
-    /// Publishes the new master with the epoch of the failover, so that all Sentinels switch to it.
+    /// Publishes the promoted replica as the master, with the epoch of the election as its
+    /// configuration epoch (`sentinelRefreshInstanceInfo`).
+    ///
+    /// In `on_hello`, a Sentinel adopts a configuration only if its epoch is greater than the own.
+    /// The new master thus replaces the old one everywhere, and never the reverse.
     fn announce(&mut self, cx: &Cx<'_>) {
         assert!(self.failover.promoted.is_some(), "only a selected replica is announced");
-        if !cx.mutant(EQUAL_CONFIG_EPOCHS) {
+
+        if cx.mutant(EQUAL_CONFIG_EPOCHS) {
+            // Bug: the new configuration has the epoch of the old one.
+        } else {
             self.config_epoch = self.failover.epoch;
         }
+
+        // From here on, `current_master` returns the promoted replica.
         self.failover.is_announced = true;
         self.publish_soon();
     }

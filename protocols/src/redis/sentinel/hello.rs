@@ -16,7 +16,12 @@ use crate::redis::state::{Hello, ReplicaInfo, Subject, SubjectKind};
 use crate::redis::{Cx, Out};
 
 impl Sentinel {
-    /// The master that this Sentinel announces: the promoted replica as soon as it is a master.
+    /// Returns the master that this Sentinel names to clients and in hello messages
+    /// (`sentinelGetCurrentMasterAddress`).
+    ///
+    /// This is the monitored master, except at the leader of a failover. That Sentinel monitors
+    /// the old master until the replicas have moved, but names the new one as soon as it has
+    /// reported its role, so that clients can write again.
     pub fn current_master(&self) -> NodeId {
         match self.failover.promoted {
             Some(promoted) if self.failover.is_announced => promoted,
@@ -24,6 +29,7 @@ impl Sentinel {
         }
     }
 
+    /// Returns the hello message with the own configuration (`sentinelSendHello`).
     pub(super) fn hello(&self, cx: &Cx<'_>) -> Hello {
         Hello {
             address: cx.node_list().address(self.id),
@@ -51,15 +57,19 @@ impl Sentinel {
         if hello.sentinel == self.id {
             return;
         }
+
         self.note_peer(cx, hello, out);
         // The next own failover must have a greater epoch than each configuration so far.
         self.raise_epoch(hello.epoch, out);
+
         // A Sentinel that has missed a failover still announces the old master, with an older
         // epoch. A newer configuration is adopted without a vote (`sentinelProcessHelloMessage`).
-        let is_newer = hello.config_epoch > self.config_epoch || cx.mutant(ACCEPT_OLD_CONFIG);
-        if !is_newer {
+        if cx.mutant(ACCEPT_OLD_CONFIG) {
+            // Bug: the message that arrives last wins.
+        } else if hello.config_epoch <= self.config_epoch {
             return;
         }
+
         self.config_epoch = hello.config_epoch;
         let master = self.master.node;
         if (hello.master, hello.master_address) != (master, self.master.link.address) {

@@ -20,6 +20,33 @@
 //!
 //! Source: `sentinel.c` of Redis 7.0. Names of events are those that Sentinels publish.
 //!
+//! # Terms
+//!
+//! An *instance* is a monitored master, replica or Sentinel. *SDOWN* is one Sentinel's opinion that
+//! it is down; *ODOWN* means that `quorum` Sentinels share this opinion of the master. The
+//! *current epoch* is the greatest one known, the *leader epoch* that of the last vote, and the
+//! *configuration epoch* that of the failover which chose the master. In *TILT*, after a jump of
+//! its clock, a Sentinel decides nothing.
+//!
+//! `emit` and `explain` only describe the run. A *mutant* is a deliberate bug: `cx.mutant(..)` is
+//! false in a correct Sentinel.
+//!
+//! # Stages, in the order of reading
+//!
+//! 1. `tick`: the periodic work, which drives the other stages.
+//! 2. `link`, `instance`: unanswered pings lead to SDOWN.
+//! 3. `election`: ODOWN, and the votes for a leader.
+//! 4. `failover`, `selection`: the leader promotes a replica, and connects the others to it.
+//! 5. `hello`: the other Sentinels adopt the new configuration.
+//! 6. `report`: `INFO` shows the old master when it returns, and it becomes a replica.
+//!
+//! # What must always hold
+//!
+//! - ODOWN needs the own SDOWN.
+//! - A running Sentinel votes once per epoch, and saves that epoch before it replies.
+//! - A replica is announced as the master only after it has reported that role.
+//! - A hello message replaces a configuration only with one of a greater epoch.
+//!
 //! # What Redis does not guarantee
 //!
 //! - Acknowledged writes survive: `sen-partition-split-brain`.

@@ -16,6 +16,8 @@ use crate::redis::{Cx, Out};
 pub(super) const CONVERT_DELAY: Duration = Duration::secs(8);
 
 impl Sentinel {
+    /// Handles a reply to `INFO`: discovers the replicas of the master, and checks the role and
+    /// the master of a replica (`sentinelRefreshInstanceInfo`).
     pub(super) fn on_info(&mut self, cx: &mut Cx<'_>, from: NodeId, info: &Info, out: &mut Out) {
         let now = cx.local_now();
         if from == self.master.node {
@@ -24,18 +26,21 @@ impl Sentinel {
                 let is_known = |known: &Monitored| {
                     known.node == replica.node && known.link.address >= replica.address
                 };
-                if !self.instances().any(is_known) && !cx.mutant(IGNORE_REPLICAS) {
+                if cx.mutant(IGNORE_REPLICAS) {
+                    // Bug: no replica is discovered.
+                } else if !self.instances().any(is_known) {
                     self.add_replica(cx, replica, out);
                     self.save(out);
                 }
             }
         }
         self.note(cx, from, info, out);
-        // Corrections depend on elapsed times, which are unreliable during TILT
-        // (`sentinelRefreshInstanceInfo`).
+
+        // Corrections depend on elapsed times, which are unreliable during TILT.
         if self.tilt_since.is_some() || from == self.master.node {
             return;
         }
+
         match &info.master {
             None => self.on_second_master(cx, from, now, out),
             Some(master) => {
@@ -91,25 +96,40 @@ impl Sentinel {
         info.is_master && is_recent && !self.master.is_down() && !self.is_odown
     }
 
-    /// A replica reports that it is a master: it was promoted, or it is an old master.
+    /// Handles a server that is listed as a replica, but reports the role of a master. Unless this
+    /// Sentinel has promoted it, it is demoted after a delay (`sentinelRefreshInstanceInfo`).
+    ///
+    /// Usually it is an old master that has returned. The writes that it accepts will be lost.
     fn on_second_master(&mut self, cx: &mut Cx<'_>, node: NodeId, now: Instant, out: &mut Out) {
-        assert_ne!(node, self.master.node, "the monitored master is never converted");
-        let is_promoted = self.failover.promoted == Some(node);
-        if is_promoted && self.failover.phase == Phase::WaitPromotion {
-            self.on_promoted(cx, node, now, out);
+        let master = self.master.node;
+        assert_ne!(node, master, "the monitored master is never converted");
+
+        if self.failover.promoted == Some(node) {
+            if self.failover.phase == Phase::WaitPromotion {
+                self.on_promoted(cx, node, now, out);
+            }
             return;
         }
-        let master = self.master.node;
-        let is_sane = self.is_master_sane(now) || cx.mutant(CONVERT_EARLY);
-        let delay = if cx.mutant(CONVERT_EARLY) { Duration::ZERO } else { CONVERT_DELAY };
+
+        // Another leader may have promoted this replica, and a demotion would undo that failover.
+        // So the own master must be healthy, and a hello message must have had time to arrive.
+        let mut delay = CONVERT_DELAY;
+        if cx.mutant(CONVERT_EARLY) {
+            delay = Duration::ZERO;
+        } else if !self.is_master_sane(now) {
+            return;
+        }
+
         let Some(instance) = self.instance_mut(node) else { return };
-        let wrong = now.since(instance.info.role_since);
-        // Another leader may have promoted this replica. A conversion before its hello message
-        // arrives would undo that failover.
-        let is_due = is_sane && instance.was_up_for(now, delay) && wrong > delay;
+        let time_as_master = now.since(instance.info.role_since);
+        if !instance.was_up_for(now, delay) || time_as_master <= delay {
+            return;
+        }
+
         let of = instance.subject(master);
-        if !is_promoted && is_due && self.send_replica_of(node, Some(master), out) {
-            let wrong = tenths(wrong);
+        let is_sent = self.send_replica_of(node, Some(master), out);
+        if is_sent {
+            let wrong = tenths(time_as_master);
             out.emit(Fact::Sentinel(SentinelEvent::ConvertToSlave { now, of, master, wrong }));
         }
     }

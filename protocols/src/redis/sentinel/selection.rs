@@ -21,58 +21,59 @@ const NEVER_PROMOTED: &str = "has replica-priority 0";
 const STALE: &str = "has been without its master for too long";
 
 impl Sentinel {
-    /// Returns the replica that becomes the master, and the rule that decided: the smallest
-    /// priority, then the highest offset, then the smallest run ID.
+    /// Returns the best replica that is not excluded, and the reason in words
+    /// (`sentinelSelectSlave`). The smallest priority wins, then the highest offset, then the
+    /// smallest run ID.
     pub(super) fn select(&self, cx: &Cx<'_>) -> Option<(NodeId, &'static str)> {
         let replicas = self.replicas.iter().map(|replica| &replica.instance);
-        let mut good: Vec<&Monitored> =
-            replicas.filter(|it| self.exclusion(cx, it).is_none()).collect();
-        good.sort_by_key(|it| {
-            let info = &it.info;
-            let offset = Reverse(info.offset);
-            let run_id = info.run_id.unwrap_or(u64::MAX);
-            let run_id = if cx.mutant(LARGEST_RUN_ID) { u64::MAX - run_id } else { run_id };
-            let before = if cx.mutant(OFFSET_FIRST) { offset } else { Reverse(0) };
-            // The highest offset loses the fewest writes, but the priority of the administrator
-            // comes first. The run ID only breaks ties (`compareSlavesForPromotion`).
-            (before, info.priority, offset, run_id)
+        let mut candidates: Vec<&Monitored> =
+            replicas.filter(|replica| self.exclusion(cx, replica).is_none()).collect();
+
+        // The highest offset loses the fewest writes, but the priority of the administrator comes
+        // first. The run ID only breaks ties (`compareSlavesForPromotion`).
+        candidates.sort_by_key(|replica| {
+            let info = &replica.info;
+            (info.priority, Reverse(info.offset), info.run_id.unwrap_or(u64::MAX))
         });
-        let first = good.first()?;
-        let why = match good.get(1).map(|second| &second.info) {
-            None => "no other replica qualifies",
-            Some(second) if second.priority != first.info.priority => {
-                "it has the smallest replica-priority"
-            }
-            Some(second) if second.offset != first.info.offset => "it has the highest offset",
-            Some(_) => "offsets are equal, and it has the smallest run ID",
-        };
-        Some((first.node, why))
+        reorder_by_mutant(cx, &mut candidates);
+
+        let best = candidates.first()?;
+        Some((best.node, describe_choice(best, candidates.get(1).copied())))
     }
 
-    /// Returns why a replica may not become the master.
+    /// Returns why a replica may not become the master (`sentinelSelectSlave`).
     fn exclusion(&self, cx: &Cx<'_>, replica: &Monitored) -> Option<&'static str> {
         let now = cx.local_now();
         let info = &replica.info;
+        if replica.is_down() || !replica.link.is_available(now) {
+            return Some("is down");
+        }
+
+        if cx.mutant(PROMOTE_PRIORITY_0) {
+            // Bug: 0 counts as the best priority.
+        } else if info.priority == 0 {
+            return Some(NEVER_PROMOTED);
+        }
+
         let down_for = self.master.down_since.map(|since| now.since(since));
         let info_age = if down_for.is_some() { INFO_AGE_DOWN } else { INFO_AGE };
-        // Each replica loses its link when the master fails, so that time does not count against it
-        // (`sentinelSelectSlave`).
+        if info.at.is_none_or(|at| now.since(at) > info_age) {
+            return Some("has sent no recent INFO");
+        }
+
+        // Each replica loses its link when the master fails, so that time does not count.
         let link_limit =
             cx.config().sentinel.down_after.times(10) + down_for.unwrap_or(Duration::ZERO);
-        let is_stale = info.link_down_for.is_some_and(|time| time > link_limit);
-        if replica.is_down() || !replica.link.is_available(now) {
-            Some("is down")
-        } else if info.priority == 0 && !cx.mutant(PROMOTE_PRIORITY_0) {
-            Some(NEVER_PROMOTED)
-        } else if info.at.is_none_or(|at| now.since(at) > info_age) {
-            Some("has sent no recent INFO")
-        } else if is_stale && !cx.mutant(PROMOTE_STALE) {
-            Some(STALE)
-        } else if cx.mutant(REQUIRE_LINK) && info.link_down_for.is_some() {
-            Some("is down")
-        } else {
-            None
+        if cx.mutant(PROMOTE_STALE) {
+            // Bug: data of any age qualifies.
+        } else if info.link_down_for.is_some_and(|time| time > link_limit) {
+            return Some(STALE);
         }
+
+        if cx.mutant(REQUIRE_LINK) && info.link_down_for.is_some() {
+            return Some("is down");
+        }
+        None
     }
 
     /// Names the options that exclude replicas.
@@ -103,5 +104,29 @@ impl Sentinel {
             words = format!("{words}; 10 × down-after-milliseconds allows {limit} before SDOWN");
         }
         words
+    }
+}
+
+/// Returns what puts the best replica before the second one.
+fn describe_choice(best: &Monitored, second: Option<&Monitored>) -> &'static str {
+    match second.map(|second| &second.info) {
+        None => "no other replica qualifies",
+        Some(second) if second.priority != best.info.priority => {
+            "it has the smallest replica-priority"
+        }
+        Some(second) if second.offset != best.info.offset => "it has the highest offset",
+        Some(_) => "offsets are equal, and it has the smallest run ID",
+    }
+}
+
+/// Brings the sorted candidates into the order that a mutant prefers.
+fn reorder_by_mutant(cx: &Cx<'_>, candidates: &mut [&Monitored]) {
+    if cx.mutant(OFFSET_FIRST) {
+        candidates.sort_by_key(|replica| Reverse(replica.info.offset));
+    } else if cx.mutant(LARGEST_RUN_ID) {
+        candidates.sort_by_key(|replica| {
+            let info = &replica.info;
+            (info.priority, Reverse(info.offset), Reverse(info.run_id.unwrap_or(u64::MAX)))
+        });
     }
 }

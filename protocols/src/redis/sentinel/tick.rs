@@ -65,14 +65,17 @@ impl Sentinel {
         out.set_timer(Timer::Tick, period(cx));
     }
 
-    /// What a Sentinel decides about its master.
+    /// Updates ODOWN, starts or continues a failover, and queries the other Sentinels
+    /// (`sentinelHandleRedisInstance`).
     fn decide(&mut self, cx: &mut Cx<'_>, now: Instant, out: &mut Out) {
         assert!(self.tilt_since.is_none(), "nothing is decided during TILT");
         self.check_odown(cx, out);
+
         let is_due = self.is_failover_due(cx, now);
         if is_due {
             self.start_failover(cx, false, out);
         }
+
         // Requests leave the process after the tick, when the own vote is on disk.
         self.continue_failover(cx, now, out);
         self.ask_sentinels(cx, is_due, out);

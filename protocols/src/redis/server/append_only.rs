@@ -82,7 +82,11 @@ impl Server {
         self.flush_append_only(cx, false, out);
     }
 
-    /// Hands the buffer to the kernel. `is_last` also syncs it.
+    /// Writes the buffered commands to the append-only file, from which a restart restores the data
+    /// (`flushAppendOnlyFile`). `is_last` means that the file is closed next, and forces a sync.
+    ///
+    /// With `appendfsync always`, replies wait for the disk. Otherwise the commands stay in the
+    /// cache of the kernel until `sync_append_only` syncs them.
     pub(super) fn flush_append_only(&mut self, cx: &Cx<'_>, is_last: bool, out: &mut Out) {
         let Some(file) = self.append_only.as_mut().filter(|file| !file.has_failed) else { return };
         if file.buffer.is_empty() && !is_last {
@@ -90,19 +94,27 @@ impl Server {
         }
         let policy = cx.config().appendfsync;
         let now = cx.monotonic();
-        let is_contended = policy == AppendFsync::Everysec && file.syncing.is_some() && !is_last;
-        if is_contended {
-            if now.since(*file.postponed_since.get_or_insert(now)) < POSTPONEMENT_MAX {
+
+        // A write blocks while its file is being synced, so `everysec` postpones it for a while.
+        let would_block = policy == AppendFsync::Everysec && file.syncing.is_some() && !is_last;
+        if would_block {
+            let postponed_since = *file.postponed_since.get_or_insert(now);
+            if now.since(postponed_since) < POSTPONEMENT_MAX {
                 return;
             }
             out.emit_now(ProcessFact::AofFsyncSlow.into());
         }
         file.postponed_since = None;
-        let is_required = policy == AppendFsync::Always && !cx.mutant(REPLY_BEFORE_FSYNC);
+
+        let mut must_sync = policy == AppendFsync::Always;
+        if cx.mutant(REPLY_BEFORE_FSYNC) {
+            must_sync = false;
+        }
+
         let entries = std::mem::take(&mut file.buffer);
-        let change = Change::Append { entries, position: file.position, is_required };
-        // A write to a file blocks while that file is being synced.
-        if is_required || is_contended || is_last {
+        let change = Change::Append { entries, position: file.position, is_required: must_sync };
+        if must_sync || would_block || is_last {
+            // Later replies wait for this write.
             file.syncing = Some(out.persist_with_ticket(&mut self.disk, change));
             file.unsynced_since = None;
         } else {
@@ -114,12 +126,14 @@ impl Server {
     /// The work of each second: repairs the file, or syncs it in the background.
     pub(super) fn sync_append_only(&mut self, cx: &Cx<'_>, out: &mut Out) {
         self.flush_append_only(cx, false, out);
+
         let Some(file) = self.append_only.as_mut().filter(|file| file.syncing.is_none()) else {
             return;
         };
         if file.has_failed {
             return self.rewrite_append_only(cx.config(), out);
         }
+
         let is_due = |since: &mut Instant| {
             cx.config().appendfsync != AppendFsync::No || cx.monotonic().since(*since) >= WRITEBACK
         };

@@ -20,6 +20,8 @@ impl Server {
         self.is_busy || self.is_loading()
     }
 
+    /// Does the work of each second: heartbeats, timeouts, snapshots and syncs (`replicationCron`,
+    /// and parts of `serverCron`).
     pub(super) fn on_cron(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         out.set_timer(Timer::Cron, PERIOD);
         self.assert_consistent(cx);
@@ -32,37 +34,49 @@ impl Server {
             }
             return;
         }
+
         self.check_master(cx, out);
         self.send_ack(out);
-        let period = seconds_of(cx.config().repl_ping_replica_period);
-        let has_own_stream = self.master.is_none() || cx.mutant(REPLICA_PINGS);
-        if has_own_stream
-            && self.failover.is_none()
-            && !self.is_paused_by_cluster
-            && self.cron_loops.is_multiple_of(period)
-            && !self.replicas.is_empty()
-        {
-            self.append(cx, Entry::Ping, out);
-            if cx.mutant(LAG_FROM_PING) {
-                self.replicas.iter_mut().for_each(|replica| replica.acked_at = cx.local_now());
-            }
-        }
+        self.ping_replicas(cx, out);
+
         self.check_replicas(cx, out);
         self.check_buffers(cx, out);
         self.free_backlog(cx, out);
         self.assert_limits_enforced(cx);
+
         self.abort_useless_save(out);
         if self.is_snapshot_due(cx) {
             self.begin_save(cx, out);
         }
         self.count_good_replicas(cx);
+
         self.delete_expired(cx, out);
         assert!(!self.keeps_expired(cx), "keys also expire without being read");
         self.continue_failover(cx, out);
         self.cron_loops += 1;
+
         self.save_if_due(cx, out);
         self.sync_append_only(cx, out);
         self.assert_log_is_timely(cx);
+    }
+
+    /// Appends a `PING` to the stream when it is due. A replica only relays those of its master,
+    /// and during a handover the offset must stand still.
+    fn ping_replicas(&mut self, cx: &Cx<'_>, out: &mut Out) {
+        if cx.mutant(REPLICA_PINGS) {
+            // Bug: the offset of a replica runs ahead of its master's.
+        } else if self.master.is_some() {
+            return;
+        }
+
+        let period = seconds_of(cx.config().repl_ping_replica_period);
+        let is_handing_over = self.failover.is_some() || self.is_paused_by_cluster;
+        if !is_handing_over && self.cron_loops.is_multiple_of(period) && !self.replicas.is_empty() {
+            self.append(cx, Entry::Ping, out);
+            if cx.mutant(LAG_FROM_PING) {
+                self.replicas.iter_mut().for_each(|replica| replica.acked_at = cx.local_now());
+            }
+        }
     }
 
     /// No replica and no backlog outlasts the limits of the settings.
@@ -137,14 +151,21 @@ impl Server {
         }
     }
 
-    /// Counts the replicas that acknowledged the stream recently. Writes use this number, which is
-    /// up to a second old.
+    /// Counts the replicas whose last acknowledgement is at most `min-replicas-max-lag` old
+    /// (`refreshGoodSlavesCount`).
+    ///
+    /// With fewer than `min-replicas-to-write`, `admission` refuses writes, which limits what an
+    /// isolated master loses. It uses the stored number, which is up to a second old.
     pub(super) fn count_good_replicas(&mut self, cx: &Cx<'_>) {
         let now = cx.local_now();
-        let max = seconds_of(cx.config().min_replicas_max_lag);
-        let is_good =
-            |it: &&Replica| it.is_online() && (it.lag(now) <= max || cx.mutant(IGNORE_LAG));
-        let good = self.replicas.iter().filter(is_good).count();
+        let lag_max = seconds_of(cx.config().min_replicas_max_lag);
+
+        let online = self.replicas.iter().filter(|replica| replica.is_online());
+        let good = if cx.mutant(IGNORE_LAG) {
+            online.count()
+        } else {
+            online.filter(|replica| replica.lag(now) <= lag_max).count()
+        };
         self.good_replicas = u32::try_from(good).unwrap_or(u32::MAX);
     }
 }

@@ -43,14 +43,20 @@ impl Server {
         }
     }
 
-    /// Deletes the data and loads the snapshot. The own replicas will need one, too.
+    /// Deletes the data and begins to load the master's snapshot, once that is complete and on
+    /// disk (`readSyncBulkPayload`).
+    ///
+    /// Not earlier: if the master fails during the transfer, the old data may be the last copy.
     pub(super) fn on_received_synced(&mut self, cx: &Cx<'_>, ticket: Ticket, out: &mut Out) {
+        // Each completed write arrives here. The ticket identifies that of the snapshot.
         let Some(master) = &mut self.master else { return };
         let LinkState::Transfer(position) = master.state else { return };
         let Some(received) = master.received.take_if(|received| received.sync == ticket) else {
             return;
         };
         master.state = LinkState::Loading(position);
+
+        // Nothing may continue the old history: no `PSYNC`, no file, no own replica, no backlog.
         master.has_position = false;
         self.append_only = None;
         self.kill_save(cx, out);
@@ -58,10 +64,12 @@ impl Server {
         if !cx.mutant(KEEP_BACKLOG) {
             self.backlog = None;
         }
+
+        // The old keys go now, and `on_loaded` installs the new ones.
         self.keyspace = Arc::default();
-        let length = transfer_time(received.rdb.keyspace.bytes(), cx.config().rdb_load_rate);
+        let load_time = transfer_time(received.rdb.keyspace.bytes(), cx.config().rdb_load_rate);
         self.loaded = Some(received.rdb);
-        out.set_timer(Timer::Loaded, about(length));
+        out.set_timer(Timer::Loaded, about(load_time));
     }
 
     pub(super) fn on_loaded(&mut self, cx: &Cx<'_>, out: &mut Out) {

@@ -1,6 +1,15 @@
 //! A server: a master or a replica.
 //!
 //! Sentinel reaches it over links, like a client. A node of Redis Cluster owns it and calls it.
+//!
+//! The *stream* is the sequence of commands that a master sends to its replicas. A *position* is a
+//! replication ID, which names a history, and an *offset*, which counts its bytes. The *backlog* is
+//! the end of the stream, kept for replicas that reconnect. A *mutant* is a deliberate bug:
+//! `cx.mutant(..)` is false in a correct server.
+//!
+//! Read `commands` and `Server::append` for the path of a write; then `master_link`, `psync`,
+//! `full_sync` and `loading` for a replica that connects; then `wait`, `cron` and `append_only` for
+//! what limits the loss of writes. `consistency` has the rules that must always hold.
 
 mod administration;
 mod admission;
@@ -246,25 +255,36 @@ impl Server {
         }
     }
 
-    /// Appends a command to the replication stream and sends it to the replicas. A master that
-    /// never had a replica has no stream.
+    /// Appends a command to the replication stream, and sends it to the synchronized replicas at
+    /// once (`replicationFeedSlaves`).
+    ///
+    /// Nothing waits for an acknowledgement, so a write that has not left can be lost in a crash.
     fn append(&mut self, cx: &Cx<'_>, entry: Entry, out: &mut Out) {
-        let needed = self.replicas.iter().filter_map(Replica::next_unsent).min();
+        // A master that never had a replica has no stream.
         let Some(backlog) = &mut self.backlog else { return };
         let bytes = entry.bytes();
         self.position.offset += bytes;
+
+        // Replicas that still receive a snapshot get the stream later, from this offset on.
+        let first_unsent = self.replicas.iter().filter_map(Replica::next_unsent).min();
+
         for replica in self.replicas.iter_mut().filter(|replica| replica.is_streaming()) {
             if cx.mutant(SEND_LATE) && entry.is_write() {
+                // Bug: the write waits for the next acknowledgement of the replica.
                 replica.state = ReplicaState::Loading(self.position.offset - bytes);
                 continue;
             }
+
+            // A large command travels in parts, of which the last one carries its content.
             for _ in 0..(bytes - 1) / u64::from(PART) {
                 out.transmit(replica.link(), Message::Part(PART));
             }
             out.transmit(replica.link(), Message::Stream(entry.clone()));
         }
-        backlog.push_measured(entry, bytes, cx.config().repl_backlog_size, needed);
-        if needed.is_some() {
+
+        // The backlog keeps unsent bytes even beyond its size, up to the limits of output buffers.
+        backlog.push_measured(entry, bytes, cx.config().repl_backlog_size, first_unsent);
+        if first_unsent.is_some() {
             self.check_buffers(cx, out);
         }
     }

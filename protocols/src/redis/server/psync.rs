@@ -25,6 +25,7 @@ impl Server {
         if self.is_loading() { Message::Loading } else { Message::TryLater }
     }
 
+    /// Handles `PSYNC`: continues the stream at `next`, or else sends a snapshot (`syncCommand`).
     pub(super) fn on_psync(
         &mut self,
         cx: &mut Cx<'_>,
@@ -33,12 +34,15 @@ impl Server {
         out: &mut Out,
     ) {
         let link = LinkId::accepted(from, Port::Replication);
+
         // The history of this server can still be replaced by that of its master.
         let lacks_master = self.master.as_ref().is_some_and(|master| !master.is_up());
-        if lacks_master && !cx.mutant(SERVE_WITHOUT_MASTER) || self.failover.is_some() {
-            out.transmit(link, self.refusal_of_replica());
-            return;
+        if cx.mutant(SERVE_WITHOUT_MASTER) && self.failover.is_none() {
+            // Bug: a replica without a link to its master serves others.
+        } else if lacks_master || self.failover.is_some() {
+            return out.transmit(link, self.refusal_of_replica());
         }
+
         match self.resume(cx, next) {
             Ok(id) => self.resume_replica(cx, from, (next, id), out),
             Err((reason, why)) => {
@@ -50,29 +54,41 @@ impl Server {
         }
     }
 
-    /// Decides whether the stream can be continued at `next`, and names the ID that matched. The
-    /// order of the conditions is that of Redis.
+    /// Checks whether the stream can continue at `next`, the first byte that a replica lacks
+    /// (`masterTryPartialResynchronization`). Returns which ID has matched, or else the reason for
+    /// a full synchronization.
     fn resume(&self, cx: &Cx<'_>, next: Option<Position>) -> Result<&'static str, Reason> {
         let next = next.ok_or(REQUESTED)?;
-        let matching = if next.id == self.position.id {
-            "replid"
-        } else {
-            match self.earlier {
-                Some((id, end))
-                    if id == next.id && (next.offset <= end || cx.mutant(IGNORE_SECOND_OFFSET)) =>
-                {
-                    "second-id"
-                }
-                // The histories diverge at `end`: equal offsets after it are different writes.
-                Some((id, _)) if id == next.id => return Err(SECOND_OFFSET),
-                Some(_) | None => return Err(ID_MISMATCH),
+
+        // The replica must have a prefix of this history: under the current ID, or under the
+        // second ID, which this server had before a promotion.
+        let has_current_id = next.id == self.position.id;
+        if !has_current_id {
+            let Some((second_id, second_offset)) = self.earlier else { return Err(ID_MISMATCH) };
+            if next.id != second_id {
+                return Err(ID_MISMATCH);
             }
-        };
-        let is_refused = cx.mutant(REFUSE_NEXT_BYTE) && next.offset == self.position.offset + 1;
-        match &self.backlog {
-            Some(backlog) if backlog.reaches(next.offset) && !is_refused => Ok(matching),
-            Some(_) | None => Err(NOT_IN_BACKLOG),
+
+            // The histories diverge at that offset: equal offsets after it are different writes.
+            if cx.mutant(IGNORE_SECOND_OFFSET) {
+                // Bug: the replica keeps writes that this server does not have.
+            } else if next.offset > second_offset {
+                return Err(SECOND_OFFSET);
+            }
         }
+
+        if cx.mutant(REFUSE_NEXT_BYTE) && next.offset == self.position.offset + 1 {
+            // Bug: a replica that lacks nothing gets a snapshot.
+            return Err(NOT_IN_BACKLOG);
+        }
+
+        // The backlog must still have all bytes that the replica lacks.
+        let is_in_backlog = self.backlog.as_ref().is_some_and(|it| it.reaches(next.offset));
+        if !is_in_backlog {
+            return Err(NOT_IN_BACKLOG);
+        }
+
+        Ok(if has_current_id { "replid" } else { "second-id" })
     }
 
     /// A master hands over: if both have the same history, this replica becomes a master. Returns
@@ -92,6 +108,7 @@ impl Server {
         is_successor
     }
 
+    /// Replies `+CONTINUE`, and sends the part of the stream that the replica lacks.
     fn resume_replica(
         &mut self,
         cx: &Cx<'_>,

@@ -3,7 +3,7 @@
 use sim_engine::{Duration, LinkId};
 
 use super::admission::answer;
-use super::{Caller, Replica, Server};
+use super::{Caller, Server};
 use crate::redis::facts::Fact;
 use crate::redis::mutants::{WAIT_ALWAYS_BLOCKS, WAIT_COUNTS_ALL};
 use crate::redis::roles::{Port, Timer};
@@ -21,6 +21,8 @@ pub(super) struct Waiting {
 }
 
 impl Server {
+    /// Executes `WAIT` (`waitCommand`). Replies at once if enough replicas have the writes of the
+    /// client. Otherwise returns `None`: the reply follows an acknowledgement, or the timeout.
     pub(super) fn wait(
         &mut self,
         cx: &Cx<'_>,
@@ -29,18 +31,23 @@ impl Server {
         out: &mut Out,
     ) -> Option<Reply> {
         assert!(self.master.is_none(), "only a master executes `WAIT`");
+
         // Later writes of other clients do not prolong the wait.
         let offset = self.written.get(&caller.link.peer).copied().unwrap_or(0);
         let acknowledged = self.acknowledged(cx, offset);
         let waiting = Waiting { caller, offset, replicas, timeout };
-        if acknowledged >= replicas && !cx.mutant(WAIT_ALWAYS_BLOCKS) {
+        if cx.mutant(WAIT_ALWAYS_BLOCKS) {
+            // Bug: the client waits even if the replicas have its writes.
+        } else if acknowledged >= replicas {
             report_wait(cx, &waiting, acknowledged, out);
             return Some(Reply::Number(i64::from(acknowledged)));
         }
+
         if !self.is_paused() {
             // Otherwise the client would wait for the periodic acknowledgements.
             self.append(cx, Entry::GetAck, out);
         }
+
         self.waiting.push(waiting);
         if timeout > Duration::ZERO {
             out.set_timer(Timer::Wait(u64::from(caller.link.peer.number())), timeout);
@@ -48,11 +55,16 @@ impl Server {
         None
     }
 
-    /// The number of replicas that have executed the stream up to `offset`.
+    /// Returns the number of replicas that have acknowledged the stream up to `offset`
+    /// (`replicationCountAcksByOffset`). A write that was only sent may never arrive.
     fn acknowledged(&self, cx: &Cx<'_>, offset: u64) -> u32 {
-        let has =
-            |it: &&Replica| it.is_online() && (it.acked >= offset || cx.mutant(WAIT_COUNTS_ALL));
-        u32::try_from(self.replicas.iter().filter(has).count()).unwrap_or(u32::MAX)
+        let online = self.replicas.iter().filter(|replica| replica.is_online());
+        let count = if cx.mutant(WAIT_COUNTS_ALL) {
+            online.count()
+        } else {
+            online.filter(|replica| replica.acked >= offset).count()
+        };
+        u32::try_from(count).unwrap_or(u32::MAX)
     }
 
     /// Returns `true` if a client waits although enough replicas have its writes.
@@ -69,6 +81,7 @@ impl Server {
         self.finish_waiting(cx, out, |it, _| u64::from(it.caller.link.peer.number()) == client);
     }
 
+    /// Ends each `WAIT` that `is_done` selects, with the number of replicas that have its writes.
     fn finish_waiting(
         &mut self,
         cx: &Cx<'_>,

@@ -1,4 +1,14 @@
 //! The invariants of a cluster.
+//!
+//! `all` lists them. A bug can falsify the tables of a node, so `evidence` collects what the
+//! invariants observe in their place. In the order of reading:
+//!
+//! 1. The detection of a failure: `failures`, `health`.
+//! 2. The failover: `candidates`, `votes`, `elections`, `manual`.
+//! 3. The owners of slots and keys: `tables`, `keys`, `resharding`.
+//! 4. What clients see: `duties`, `replies`, `redirects`.
+//! 5. Progress after the faults have ended: `replacement`, `convergence`, `rejoin` and `service`,
+//!    with the bounds of `recovery`.
 
 mod candidates;
 mod causes;

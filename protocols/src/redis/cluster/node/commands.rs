@@ -78,13 +78,13 @@ pub(super) struct Gate<'a> {
     node_list: &'a sim_engine::NodeList<RedisRole>,
     now: sim_engine::Instant,
     is_ok: bool,
-    sends_ask: bool,
+    omits_ask_by_mutant: bool,
     slot_of: fn(Key) -> u16,
 }
 
 impl<'a> Gate<'a> {
     pub(super) fn new<'c: 'a>(cx: &Cx<'c>, conf: &'a NodesConf, is_ok: bool) -> Self {
-        let slot_of = if cx.mutant(LAST_BRACE) { slot_by_last_brace } else { slot_of };
+        let slot_of = if cx.mutant(LAST_BRACE) { slot_of_mutant } else { slot_of };
         let config = cx.config();
         let node_list = cx.node_list();
         Self {
@@ -94,12 +94,16 @@ impl<'a> Gate<'a> {
             config,
             node_list,
             is_ok,
-            sends_ask: !cx.mutant(NO_ASK),
+            omits_ask_by_mutant: cx.mutant(NO_ASK),
             slot_of,
         }
     }
 
-    /// Returns the reply if this node does not execute the command. The order is that of Redis.
+    /// Returns the error or the redirect for a command, or `None` if this node executes it. The
+    /// checks are those of `getNodeByQuery`, in its order.
+    ///
+    /// One master serves each key, even while its slot moves: the source as long as it has the key,
+    /// and the target from then on.
     pub(super) fn refusal(
         &self,
         server: &Server,
@@ -112,54 +116,78 @@ impl<'a> Gate<'a> {
             _ => std::slice::from_ref(command),
         };
         let keys = || parts.iter().filter_map(Command::key);
+
+        // 1. All keys must be in one slot that has an owner. A command without keys runs anywhere.
         let first = keys().next()?;
         let slot = (self.slot_of)(first);
         let Some(owner) = self.conf.map.owner(slot) else { return refuse(NOT_SERVED) };
         if keys().skip(1).any(|key| (self.slot_of)(key) != slot) {
             return refuse(CROSS_SLOT);
         }
+
+        // 2. The cluster must be up.
         let allows_reads = self.config.cluster.allow_reads_when_down;
         if !self.is_ok && (!allows_reads || command.is_write()) {
             return refuse(if allows_reads { ONLY_READS } else { DOWN });
         }
-        let redirect = |is_ask, to| {
-            let address = self.node_list.name(to).to_owned();
-            Some(Reply::Redirect(Box::new(Redirect { is_ask, slot, to, address })))
-        };
+
+        // 3. While the slot moves, a command runs where its keys are. If they are split between
+        // both ends, the client must try again.
         let exists = |key| server.living(self.now, key).is_some();
-        let may_read = prefix == Prefix::ReadOnly && !command.is_write();
         match self.conf.open.get(&slot) {
-            Some(_) if prefix == Prefix::Migration => None,
-            Some(Migration::Migrating(to))
-                if owner == self.id && !keys().all(exists) && self.sends_ask =>
-            {
-                // A missing key may be at the target already. The redirect is `ASK`, not `MOVED`,
-                // because other keys of the slot are still here.
-                if keys().any(exists) { refuse(TRY_AGAIN) } else { redirect(true, *to) }
+            Some(_) if prefix == Prefix::Migration => return None,
+            Some(Migration::Migrating(_)) if self.omits_ask_by_mutant => {}
+            // The source: a missing key may be at the target already. The redirect is `ASK`, not
+            // `MOVED`, because other keys of the slot are still here.
+            Some(Migration::Migrating(target)) if owner == self.id && !keys().all(exists) => {
+                let is_split = keys().any(exists);
+                return if is_split { refuse(TRY_AGAIN) } else { Some(self.ask(slot, *target)) };
             }
-            // Without `ASKING` the client has not tried the source, which may still have the key.
+            // The target: only `ASKING` shows that the client has tried the source first.
             Some(Migration::Importing) if prefix == Prefix::Asking => {
-                let is_incomplete = keys().any(|key| key != first) && !keys().all(exists);
-                if is_incomplete { refuse(TRY_AGAIN) } else { None }
+                let has_several_keys = keys().any(|key| key != first);
+                let may_be_split = has_several_keys && !keys().all(exists);
+                return if may_be_split { refuse(TRY_AGAIN) } else { None };
             }
-            _ if owner == self.id || may_read && self.conf.master(self.id) == Some(owner) => None,
-            _ => redirect(false, owner),
+            Some(_) | None => {}
         }
+
+        // 4. The owner executes the command. After `READONLY`, its replicas serve reads, too.
+        let may_read = prefix == Prefix::ReadOnly && !command.is_write();
+        if owner == self.id || may_read && self.conf.master(self.id) == Some(owner) {
+            return None;
+        }
+        Some(self.moved(slot, owner))
+    }
+
+    /// Returns `ASK`, which redirects one command.
+    fn ask(&self, slot: u16, to: NodeId) -> Reply {
+        let address = self.node_list.name(to).to_owned();
+        Reply::Redirect(Box::new(Redirect { is_ask: true, slot, to, address }))
+    }
+
+    /// Returns `MOVED`, which redirects all commands for a slot.
+    fn moved(&self, slot: u16, to: NodeId) -> Reply {
+        let address = self.node_list.name(to).to_owned();
+        Reply::Redirect(Box::new(Redirect { is_ask: false, slot, to, address }))
     }
 }
 
-/// The mutant `last-brace`.
-fn slot_by_last_brace(key: Key) -> u16 {
+/// Returns the slot of a key with the mutant `last-brace`, whose hash tag ends at the last brace.
+fn slot_of_mutant(key: Key) -> u16 {
     let tag = key.as_str().split_once('{').and_then(|(_, rest)| rest.rsplit_once('}'));
     crc16(tag.map_or(key.as_str(), |(tag, _)| tag)) % SLOTS
 }
 
 impl Member {
+    /// Dispatches the command of a client or an administrator. It waits during a `MIGRATE` or a
+    /// pause.
     pub(super) fn on_request(&mut self, cx: &mut Cx<'_>, request: Request, out: &mut Out) {
         assert!(!self.server.is_blocked(), "a server executes one command at a time");
         if self.transfer.is_some() || self.delays(cx, &request) {
             return self.blocked.push_back(request);
         }
+
         match (&request, request.command()) {
             (_, Some(command)) => {
                 if let Some(reply) = self.execute(cx, &request, command, out) {
@@ -226,7 +254,7 @@ impl Member {
         }
     }
 
-    /// Returns `None` if the reply follows later.
+    /// Executes a command unless the gate refuses it. Returns `None` if the reply follows later.
     fn execute(
         &mut self,
         cx: &mut Cx<'_>,
@@ -235,7 +263,8 @@ impl Member {
         out: &mut Out,
     ) -> Option<Reply> {
         assert!(self.transfer.is_none(), "no command sees the keys that `MIGRATE` is moving");
-        let (command, mut prefix) = match command {
+
+        let (command, prefix) = match command {
             Command::Cluster(inner) => match &**inner {
                 ClusterCommand::Asking(command) => (command, Prefix::Asking),
                 ClusterCommand::ReadOnly(command) => (command, Prefix::ReadOnly),
@@ -249,29 +278,36 @@ impl Member {
             },
             _ => (command, Prefix::None),
         };
+
         let caller = match request {
             Request::Client(caller, _) => *caller,
             Request::Admin(_) => {
                 Caller { link: LinkId::accepted(self.id, Port::Commands), number: 0 }
             }
         };
-        if prefix == Prefix::Asking && cx.mutant(STICKY_ASKING) {
-            self.asking = Some(caller.link.peer);
-        }
-        if self.asking == Some(caller.link.peer) || cx.mutant(SERVE_WITHOUT_ASKING) {
-            prefix = Prefix::Asking;
-        }
-        if prefix == Prefix::Asking && cx.mutant(IGNORE_ASKING) {
-            prefix = Prefix::None;
-        }
-        if prefix == Prefix::None && cx.mutant(REPLICA_SERVES_READS) {
-            prefix = Prefix::ReadOnly;
-        }
+        let prefix = self.change_prefix_by_mutant(cx, caller.link.peer, prefix);
+
         let refusal = Gate::new(cx, self.conf(), self.is_ok).refusal(&self.server, command, prefix);
-        if matches!(&refusal, Some(Reply::Redirect(it)) if it.is_ask) && cx.mutant(TRYAGAIN_FOR_ASK)
+        if cx.mutant(TRYAGAIN_FOR_ASK) && matches!(&refusal, Some(Reply::Redirect(it)) if it.is_ask)
         {
             return Some(Reply::Error(Refusal::Cluster(TRY_AGAIN)));
         }
         refusal.or_else(|| self.server.execute(cx, caller, command, out))
+    }
+
+    /// Returns the prefix as a mutant reads it; without one, `prefix` itself.
+    fn change_prefix_by_mutant(&mut self, cx: &Cx<'_>, client: NodeId, prefix: Prefix) -> Prefix {
+        if prefix == Prefix::Asking && cx.mutant(STICKY_ASKING) {
+            self.asking = Some(client);
+        }
+        if self.asking == Some(client) || cx.mutant(SERVE_WITHOUT_ASKING) {
+            Prefix::Asking
+        } else if prefix == Prefix::Asking && cx.mutant(IGNORE_ASKING) {
+            Prefix::None
+        } else if prefix == Prefix::None && cx.mutant(REPLICA_SERVES_READS) {
+            Prefix::ReadOnly
+        } else {
+            prefix
+        }
     }
 }

@@ -41,74 +41,118 @@ pub(super) fn has_no_failover(cx: &Cx<'_>) -> bool {
         || settings(cx.node_list(), cx.id()).is_some_and(|own| own.cluster.no_failover)
 }
 
+/// The time for which a candidate waits for votes: `auth_timeout`.
+fn vote_timeout(cx: &Cx<'_>) -> Duration {
+    node_timeout(cx).times(2).max(Duration::secs(2))
+}
+
 impl Member {
+    /// Advances the attempt of a replica to replace its master (`clusterHandleSlaveFailover`). Runs
+    /// at each tick and after each vote, and returns at the first step that has to wait.
     pub(super) fn run_election(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
-        let is_needed = |it: &NodeId| {
-            (self.fail.contains_key(it) || self.is_forced()) && self.conf().has_slots(*it)
-        };
-        let Some(master) = self.master().filter(is_needed) else {
-            (self.election.is_open, self.election.is_refused) = (false, false);
+        // 1. The master must have failed, and this replica must be fit to replace it. An
+        // administrator can force a failover without either.
+        let Some(master) = self.master_to_replace() else {
+            self.election.is_open = false;
+            self.election.is_refused = false;
             return;
         };
-        // An administrator can promote a replica with old data (`clusterHandleSlaveFailover`).
-        if let Some(fact) = self.obstacle(cx)
+        if let Some(obstacle) = self.obstacle(cx)
             && !self.is_forced()
         {
             self.election.is_open = false;
-            if !std::mem::replace(&mut self.election.is_refused, true) {
-                let is_disabled = fact == ClusterFact::NoFailover;
-                let obstacle = if is_disabled { Obstacle::NoFailover } else { Obstacle::OldData };
-                out.explain(|| obstacle.meaning(cx.config()));
-                fact.emit(out);
-            }
-            return;
+            return self.report_obstacle_once(cx, obstacle, out);
         }
+
         let now = cx.monotonic();
-        let timeout = node_timeout(cx).times(2).max(Duration::secs(2));
         if cx.mutant(REUSE_VOTES) && self.election.is_won {
             self.election.starts_at = Some(now);
         }
-        let has_lost = self.election.epoch.is_some() && !self.election.is_open;
-        if cx.mutant(NO_SECOND_ELECTION) && has_lost {
+        if cx.mutant(NO_SECOND_ELECTION) && self.election.epoch.is_some() && !self.election.is_open
+        {
             return;
         }
-        // The pause is longer than that of the voters between two votes about one master.
-        if self.election.starts_at.is_none_or(|at| now.since(at) > timeout.times(2)) {
-            out.explain_wait(|| {
-                let length = now.since(self.election.starts_at?);
-                // A replica that needs an election only now has not waited for it.
-                let failed_for = now.since(*self.fail.get(&master)?);
-                let is_due = length <= timeout.times(2) + waits::SLACK;
-                is_due.then(|| waits::for_next_election(cx.config(), length.min(failed_for)))
-            });
+
+        // 2. Schedule an attempt, and wait for its start. The pause between two attempts is longer
+        // than that of the voters between two votes about one master.
+        let timeout = vote_timeout(cx);
+        let pause = timeout.times(2);
+        if self.election.starts_at.is_none_or(|at| now.since(at) > pause) {
+            self.explain_pause(cx, master, pause, out);
             self.schedule_election(cx, master, out);
         }
+        self.update_rank(cx, master);
+        let Some(start) = self.election.starts_at.filter(|at| now >= *at) else { return };
+
+        // 3. Give up an attempt that has taken too long.
+        if now.since(start) > timeout {
+            if self.election.is_open {
+                self.election.is_open = false;
+                self.report_expiry(cx, out);
+            }
+            return;
+        }
+
+        // 4. Request the votes once, in a new epoch.
+        let Some(epoch) = self.election.epoch else { return self.request_votes(cx, out) };
+
+        // 5. Win with a majority of all masters with slots. Failed and unreachable ones count, so
+        // at most one side of a partition can have it.
+        if count(&self.election.votes) > self.electorate(cx) / 2 {
+            self.win(cx, epoch, out);
+        }
+    }
+
+    /// Returns the own master if it has slots, and has failed or is to be replaced by command.
+    fn master_to_replace(&self) -> Option<NodeId> {
+        let master = self.master()?;
+        let must_go = self.fail.contains_key(&master) || self.is_forced();
+        (must_go && self.conf().has_slots(master)).then_some(master)
+    }
+
+    /// Extends the delay by 1 s for each rank that this replica has lost while it waits: offsets
+    /// of other replicas can still arrive.
+    fn update_rank(&mut self, cx: &Cx<'_>, master: NodeId) {
         if self.election.epoch.is_none() && self.manual.is_none() {
-            // Offsets of other replicas can arrive during the delay. They only ever extend it.
             let more = self.rank(cx, master).saturating_sub(self.election.rank);
             self.election.rank += more;
             self.election.starts_at =
                 self.election.starts_at.map(|at| at + Duration::secs(more.into()));
         }
-        let Some(start) = self.election.starts_at.filter(|at| now >= *at) else { return };
+    }
+
+    /// Reports why this replica is no candidate, once for each failure of its master.
+    fn report_obstacle_once(&mut self, cx: &Cx<'_>, fact: ClusterFact, out: &mut Out) {
+        if !std::mem::replace(&mut self.election.is_refused, true) {
+            let is_disabled = fact == ClusterFact::NoFailover;
+            let obstacle = if is_disabled { Obstacle::NoFailover } else { Obstacle::OldData };
+            out.explain(|| obstacle.meaning(cx.config()));
+            fact.emit(out);
+        }
+    }
+
+    /// Says so if the pause after the last attempt has delayed this one.
+    fn explain_pause(&self, cx: &Cx<'_>, master: NodeId, pause: Duration, out: &mut Out) {
+        out.explain_wait(|| {
+            let now = cx.monotonic();
+            let length = now.since(self.election.starts_at?);
+            // A replica that needs an election only now has not waited for it.
+            let failed_for = now.since(*self.fail.get(&master)?);
+            let is_due = length <= pause + waits::SLACK;
+            is_due.then(|| waits::for_next_election(cx.config(), length.min(failed_for)))
+        });
+    }
+
+    /// Reports that an attempt has timed out, and whose votes are missing.
+    fn report_expiry(&self, cx: &Cx<'_>, out: &mut Out) {
+        out.explain_wait(|| {
+            let all = self.conf().nodes().filter(|node| self.is_voter(cx, *node));
+            let has_voted = |node| self.election.votes.contains(&node);
+            Some(lack_of_voters(all.collect(), has_voted))
+        });
         let votes = count(&self.election.votes);
         let masters = self.electorate(cx);
-        match self.election.epoch {
-            _ if now.since(start) > timeout => {
-                if std::mem::take(&mut self.election.is_open) {
-                    out.explain_wait(|| {
-                        let all = self.conf().nodes().filter(|node| self.is_voter(cx, *node));
-                        let has_voted = |node| self.election.votes.contains(&node);
-                        Some(lack_of_voters(all.collect(), has_voted))
-                    });
-                    ClusterFact::ElectionExpired { votes, masters, timeout }.emit(out);
-                }
-            }
-            None => self.request_votes(cx, out),
-            // The failed master still counts, so each side of a partition needs the same majority.
-            Some(epoch) if votes > masters / 2 => self.win(cx, epoch, out),
-            Some(_) => {}
-        }
+        ClusterFact::ElectionExpired { votes, masters, timeout: vote_timeout(cx) }.emit(out);
     }
 
     /// The number of masters of which a majority elects.
@@ -153,6 +197,7 @@ impl Member {
         self.offsets.iter().filter(|(node, _)| is_rival(**node)).map(|it| *it.1).collect()
     }
 
+    /// Returns the number of replicas of `master` with a greater offset (`clusterGetSlaveRank`).
     fn rank(&self, cx: &Cx<'_>, master: NodeId) -> u32 {
         if cx.mutant(IGNORE_RANK) {
             return 0;
@@ -165,21 +210,31 @@ impl Member {
         count(rivals.iter().filter(|offset| **offset > own))
     }
 
-    /// The delay lets FAIL reach the voters, and the replica with the most data begin first.
+    /// Begins an attempt, and sets the time at which it requests votes
+    /// (`clusterHandleSlaveFailover`).
+    ///
+    /// The delay has three parts: 500 ms let FAIL reach the voters, up to 500 ms at random separate
+    /// equal replicas, and 1 s for each rank lets the replica with the most data begin first.
     fn schedule_election(&mut self, cx: &mut Cx<'_>, master: NodeId, out: &mut Out) {
+        // A failover by command has only one candidate, so it needs no delay.
         let is_manual = self.manual.is_some();
         let rank = if is_manual { 0 } else { self.rank(cx, master) };
         let delay_ms = if is_manual { 0 } else { 500 + cx.choose(500) + u64::from(rank) * 1000 };
-        let starts_at = Some(cx.monotonic() + Duration::millis(delay_ms));
-        self.election =
-            Election { scheduled_at: cx.monotonic(), starts_at, rank, ..Election::default() };
+
+        // The epoch and the votes of an earlier attempt are discarded.
+        let now = cx.monotonic();
+        let starts_at = Some(now + Duration::millis(delay_ms));
+        self.election = Election { scheduled_at: now, starts_at, rank, ..Election::default() };
+
         let offset = self.server.cluster_offset();
         let rivals = self.rivals(cx, master);
         ClusterFact::ElectionScheduled { delay_ms, rank, offset, rivals, is_manual }.emit(out);
-        // The other replicas need this offset for their own ranks (`clusterGetSlaveRank`).
+
+        // The other replicas need this offset for their own ranks.
         self.announce(cx, self.replicas_of(master).filter(|it| *it != self.id).collect(), out);
     }
 
+    /// Raises the current epoch, and requests the votes of the masters in it.
     fn request_votes(&mut self, cx: &Cx<'_>, out: &mut Out) {
         assert!(self.election.epoch.is_none(), "an attempt has one epoch");
         out.explain_wait(|| {
@@ -277,6 +332,7 @@ impl Member {
         Ok(master)
     }
 
+    /// Counts the vote of a master, which can complete the election.
     pub(super) fn on_vote(&mut self, cx: &mut Cx<'_>, from: NodeId, epoch: u32, out: &mut Out) {
         // A late vote of an earlier attempt does not count (`clusterProcessPacket`).
         if self.is_voter(cx, from) && self.election.epoch.is_some_and(|own| epoch >= own) {
@@ -288,24 +344,44 @@ impl Member {
         }
     }
 
-    fn win(&mut self, cx: &mut Cx<'_>, mut epoch: u32, out: &mut Out) {
-        if cx.mutant(EPOCH_AFTER_ELECTION) {
-            epoch = self.conf().current_epoch + 1;
-        } else if cx.mutant(EPOCH_OF_OLD_MASTER) {
-            epoch = self.claim.epoch;
-        }
-        if !std::mem::replace(&mut self.election.is_won, true) {
+    /// Makes this replica the master of its shard, with the epoch of the election as its
+    /// `configEpoch` (`clusterFailoverReplaceYourMaster`).
+    ///
+    /// That epoch is greater than the old master's, so each node prefers the new claim to the
+    /// slots. So does the old master when it returns.
+    fn win(&mut self, cx: &mut Cx<'_>, epoch: u32, out: &mut Out) {
+        let epoch = self.epoch_of_mutant(cx).unwrap_or(epoch);
+
+        // Redis can win twice with the same votes (see `is_won`). The epoch then stays as it is.
+        if !self.election.is_won {
+            self.election.is_won = true;
             self.set_config_epoch(epoch);
         }
+        let victory = self.describe_victory(cx, epoch);
+
+        // The new owner is on disk before it accepts a write.
+        self.take_slots();
+        self.save(out);
+        victory.emit(out);
+        ClusterFact::ConfigEpoch { epoch, cause: "failover" }.emit(out);
+
+        // The server stops replicating, and all nodes get the new claim.
+        self.replace_master(cx, out);
+    }
+
+    /// Returns the fact of a won election, from the table before the promotion.
+    fn describe_victory(&self, cx: &Cx<'_>, epoch: u32) -> ClusterFact {
         let votes = count(&self.election.votes);
         let masters = self.electorate(cx);
-        let slots = self.claim.slots.clone();
-        self.take_slots();
-        // The new owner is on disk before it accepts a write (`clusterFailoverReplaceYourMaster`).
-        self.save(out);
-        ClusterFact::ElectionWon { epoch, votes, masters, slots }.emit(out);
-        ClusterFact::ConfigEpoch { epoch, cause: "failover" }.emit(out);
-        self.replace_master(cx, out);
+        ClusterFact::ElectionWon { epoch, votes, masters, slots: self.claim.slots.clone() }
+    }
+
+    /// Returns the epoch that a mutant claims instead of that of its election.
+    fn epoch_of_mutant(&self, cx: &Cx<'_>) -> Option<u32> {
+        if cx.mutant(EPOCH_AFTER_ELECTION) {
+            return Some(self.conf().current_epoch + 1);
+        }
+        cx.mutant(EPOCH_OF_OLD_MASTER).then_some(self.claim.epoch)
     }
 
     /// Makes this replica the master of its slots in the table.

@@ -64,29 +64,30 @@ impl Member {
         self.reports.count(peer) + u32::from(self.is_master() && self.is_failing(peer))
     }
 
-    /// Processes the gossip of a master. An entry without a flag withdraws its report.
+    /// Records which nodes a master suspects, and marks those FAIL that a majority now suspects
+    /// (`clusterProcessGossipSection`). An entry without a flag withdraws its report.
     pub(super) fn on_reports(&mut self, cx: &Cx<'_>, from: NodeId, gossip: &Gossip, out: &mut Out) {
         let mut healthy = self.reports.suspects(&gossip.drawn);
         healthy.retain(|node| gossip.failing.binary_search(node).is_err());
         if healthy.is_empty() && gossip.failing.is_empty() {
             return;
         }
+
         let mut failing = gossip.failing.clone();
         failing.retain(|node| *node != self.id && self.conf().knows(*node));
         let withdrawn = self.reports.set(from, &healthy, None);
         let added = self.reports.set(from, &failing, Some(cx.monotonic()));
+
         // A large cluster would emit one fact for each pair of nodes.
         if self.is_small() {
             for peer in withdrawn {
                 ClusterFact::FailReportWithdrawn { peer, from }.emit(out);
             }
             for peer in added {
-                let agree = self.agreement(peer);
-                let masters = self.conf().size;
-                let is_open = self.pfail.contains(&peer) && !self.has_quorum(cx, peer);
-                ClusterFact::FailReport { peer, from, agree, masters, is_open }.emit(out);
+                self.describe_report(cx, from, peer).emit(out);
             }
         }
+
         failing.retain(|peer| self.has_quorum(cx, *peer));
         if !failing.is_empty() {
             // Reports from different outages must not add up to a majority
@@ -99,6 +100,14 @@ impl Member {
         }
     }
 
+    /// Returns the fact that the master `from` has begun to suspect `peer`.
+    fn describe_report(&self, cx: &Cx<'_>, from: NodeId, peer: NodeId) -> ClusterFact {
+        let agree = self.agreement(peer);
+        let masters = self.conf().size;
+        let is_open = self.pfail.contains(&peer) && !self.has_quorum(cx, peer);
+        ClusterFact::FailReport { peer, from, agree, masters, is_open }
+    }
+
     /// The number of masters of which a majority must suspect a node.
     fn reporters_total(&self, cx: &Cx<'_>) -> u32 {
         if cx.mutant(FAIL_AMONG_REACHABLE) {
@@ -107,12 +116,16 @@ impl Member {
         self.conf().size
     }
 
+    /// Returns `true` if PFAIL becomes FAIL: this node suspects `peer`, and so does a majority of
+    /// the masters (`markNodeAsFailingIfNeeded`). One bad link thus causes no failover.
     fn has_quorum(&self, cx: &Cx<'_>, peer: NodeId) -> bool {
-        let needed = if cx.mutant(ONE_REPORT) { 1 } else { self.reporters_total(cx) / 2 + 1 };
-        // Reports alone are not enough: this node must suspect the peer, too
-        // (`markNodeAsFailingIfNeeded`).
-        self.reports.count(peer) + u32::from(self.is_master()) >= needed
-            && self.pfail.contains(&peer)
+        let majority = self.reporters_total(cx) / 2 + 1;
+        let needed = if cx.mutant(ONE_REPORT) { 1 } else { majority };
+
+        // Reports come from other masters; `expire_reports` drops them after two node timeouts.
+        // The own suspicion counts only if this node is a master, but it is always required.
+        let suspicions = self.reports.count(peer) + u32::from(self.is_master());
+        suspicions >= needed && self.pfail.contains(&peer)
     }
 
     fn declare_failure(&mut self, cx: &Cx<'_>, peer: NodeId, out: &mut Out) {

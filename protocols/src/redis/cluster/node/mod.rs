@@ -1,4 +1,35 @@
 //! A node of a cluster: a server, and its view of all other nodes.
+//!
+//! # Terms
+//!
+//! The *table* (`conf()`, the file `nodes.conf`) has the roles, slots and epochs of all known
+//! nodes. Its `size` is the number of masters with slots, to which each majority refers. A *shard*
+//! is a master with its replicas. Its *claim* is its slots with their configuration epoch. The
+//! *bus* carries the messages between nodes. *PFAIL* is the suspicion of this node, a *report* that
+//! of another master, and *FAIL* that of a majority.
+//!
+//! `emit` and `explain` only describe the run. A *mutant* is a deliberate bug: `cx.mutant(..)` is
+//! false in a correct node.
+//!
+//! # Stages, in the order of reading
+//!
+//! 1. `commands`: a node serves the keys of its slots, and redirects all others.
+//! 2. `pings`, `bus`, `gossip`: nodes exchange claims and suspicions, driven by `Member::on_tick`.
+//! 3. `failure`: silence leads to PFAIL, and reports to FAIL.
+//! 4. `health`: a node stops serving in a minority, or if a slot lacks its master.
+//! 5. `election`: a replica collects votes, and claims the slots in a new epoch.
+//! 6. `ownership`: the other nodes adopt that claim, and the old master becomes a replica.
+//!
+//! `migration`, `manual` and `orphans` move slots and roles without an automatic failover.
+//!
+//! # What must always hold
+//!
+//! - Each step saves its changes of the table, before the messages that rely on them.
+//! - A master votes once per epoch.
+//! - A claim replaces another one only with a greater epoch.
+//! - A peer never has both PFAIL and FAIL, and a node never suspects itself.
+//!
+//! `consistency` asserts the rules of one node, and `cluster::invariants` checks the whole.
 
 mod administration;
 mod bus;
@@ -181,6 +212,7 @@ impl Member {
         matches!(state, Some(LinkState::Connected | LinkState::Loading(_)))
     }
 
+    /// Does the periodic work: pings, the detection of failures, and elections (`clusterCron`).
     fn on_tick(&mut self, cx: &mut Cx<'_>, out: &mut Out) {
         out.set_timer_between(Timer::Tick, TICK, TICK + Duration::millis(2));
         if self.server.skips_periodic_work() {
@@ -188,6 +220,7 @@ impl Member {
         }
         self.assert_consistent(cx);
         self.ticks += 1;
+
         self.keep_links(cx, out);
         self.send_pings(cx, out);
         self.detect_failures(cx, out);

@@ -1,4 +1,16 @@
 //! The invariants of Sentinel, beside those of replication.
+//!
+//! `all` lists them. Most judge a Sentinel by the messages that have reached it, which `replies`
+//! and `hellos` collect, since a bug can falsify its own tables. Read them in the order of a
+//! failover:
+//!
+//! 1. The detection: `silence`, `odown`, `opinions`.
+//! 2. The leader and its work: `election`, `selection`, `failover`, `ending`.
+//! 3. The new configuration: `configuration`, `adoption`, `agreement`.
+//! 4. Progress after the faults have ended: `availability`, `monitoring`, `served`.
+//!
+//! A *known limit* is a violation that Redis has, too. `unsaved` and `overlap` recognize the known
+//! ways to two leaders or two masters in one epoch.
 
 mod adoption;
 mod agreement;
