@@ -15,6 +15,8 @@ use crate::atomic_commit::state::{Decision, Plan, Record, Txn};
 use crate::atomic_commit::{Cx, Out};
 
 impl Coordinator {
+    /// Decides a transaction: logs the decision, then sends it to the client and to each
+    /// participant that may be in doubt.
     pub(super) fn decide(
         &mut self,
         cx: &mut Cx<'_>,
@@ -24,6 +26,7 @@ impl Coordinator {
     ) {
         let Some(active) = self.active.get_mut(txn) else { return };
         assert!(!matches!(active.phase, Phase::Decided(_)), "a transaction is decided once");
+
         let needs_decision = |(id, vote): &(NodeId, &Option<Vote>)| match vote {
             // It has decided itself, or has no part in the transaction yet.
             _ if active.plan.last_agent == Some(*id) => false,
@@ -33,11 +36,13 @@ impl Coordinator {
         };
         let votes = active.plan.participants().zip(&active.votes);
         active.missing = votes.filter(needs_decision).map(|(id, _)| id).collect();
+
         if active.phase == Phase::Inquiring {
             out.cancel_timer(Alarm::Collect(txn));
         } else {
             out.cancel_timer(Alarm::Votes(txn));
         }
+
         let handed_over = active.phase == Phase::HandedOver;
         active.phase = Phase::Decided(decision);
         let plan = Arc::clone(&active.plan);
@@ -46,16 +51,24 @@ impl Coordinator {
         let value = active.value();
         self.last = Some(decision);
         self.waits.remove(txn);
+
         // A transaction that only reads needs no record.
         if !is_silent && plan.coordinator == self.id {
             self.write_decision(cx, plan, (decision, value, handed_over), out);
         }
         out.emit(Fact::Decided { txn, decision, why });
+
         // The client need not wait for acknowledgments: reads wait for the locks of the commit.
         self.reply_to_client(cx, txn, decision, out);
         self.send_decision(cx, txn, out);
     }
 
+    /// Logs the decision, a commit with the `value` for the client. `handed_over` means that a
+    /// participant, the last agent, has made the decision.
+    ///
+    /// `persist` forces a record: later messages wait until it is on disk. A commit needs that, or
+    /// a restart could abort what a participant has committed. A lazy record suffices where
+    /// recovery reaches the same decision without it (Mohan et al.).
     fn write_decision(
         &mut self,
         cx: &Cx<'_>,
@@ -64,28 +77,30 @@ impl Coordinator {
         out: &mut Out,
     ) {
         assert_eq!(plan.coordinator, self.id, "a backup logs no decision");
-        let presumption = cx.config().presumption;
-        match decision {
-            Decision::Commit if cx.mutant(DECISION_BEFORE_FORCE) => {
-                out.persist_lazily(&mut self.log, Record::Commit { plan, value });
+
+        if decision == Decision::Commit {
+            let record = Record::Commit { plan, value };
+            if cx.mutant(DECISION_BEFORE_FORCE) {
+                return out.persist_lazily(&mut self.log, record);
             }
-            // Until this record is on disk, PREPARED is, and the last agent has the decision.
-            Decision::Commit if handed_over => {
-                out.persist_lazily(&mut self.log, Record::Commit { plan, value });
+            if handed_over {
+                // Until this record is on disk, PREPARED is, and the last agent has the decision.
+                return out.persist_lazily(&mut self.log, record);
             }
+
             // The commit point.
-            Decision::Commit => out.persist(&mut self.log, Record::Commit { plan, value }),
-            Decision::Abort => match presumption {
-                Presumption::Nothing if !handed_over => {
-                    out.persist(&mut self.log, Record::Abort(plan));
-                }
-                // No record means abort.
-                Presumption::Abort => {}
-                // A collecting record without a commit means abort.
-                Presumption::Nothing | Presumption::Commit => {
-                    out.persist_lazily(&mut self.log, Record::Abort(plan));
-                }
-            },
+            return out.persist(&mut self.log, record);
+        }
+
+        match cx.config().presumption {
+            // No record means abort.
+            Presumption::Abort => {}
+            // The basic protocol forces both decisions.
+            Presumption::Nothing if !handed_over => out.persist(&mut self.log, Record::Abort(plan)),
+            // The last agent has the abort, or a first record without a commit implies it.
+            Presumption::Nothing | Presumption::Commit => {
+                out.persist_lazily(&mut self.log, Record::Abort(plan));
+            }
         }
     }
 
@@ -114,36 +129,43 @@ impl Coordinator {
         out.send(active.plan.client, Message::Outcome { op, result, incarnation });
     }
 
-    /// Sends the decision to all that have not acknowledged it; forgets the transaction if no
-    /// acknowledgement is required.
+    /// Sends the decision to the participants that have not acknowledged it, and sets a timer to
+    /// repeat that. Forgets the transaction instead if no acknowledgment is required.
+    ///
+    /// An inquiry about a forgotten transaction gets the presumed decision. Any other one must
+    /// therefore be kept until `on_ack` has counted all participants (Mohan et al.).
     pub(super) fn send_decision(&mut self, cx: &Cx<'_>, txn: Txn, out: &mut Out) {
         let Some(active) = self.active.get(txn) else { return };
         let Phase::Decided(decision) = active.phase else { return };
-        for participant in &active.missing {
+        let is_commit = decision == Decision::Commit;
+
+        for &participant in &active.missing {
             let message = Message::decision(txn, decision);
-            if cx.mutant(ABORT_NOT_SENT) && decision == Decision::Abort {
-                continue;
-            }
-            if cx.mutant(DECISION_BEFORE_FORCE) {
-                out.send_now(*participant, message);
+            if cx.mutant(ABORT_NOT_SENT) && !is_commit {
+                // Bug: the participant keeps its locks until it inquires.
+            } else if cx.mutant(DECISION_BEFORE_FORCE) {
+                // Bug: the message does not wait for the disk.
+                out.send_now(participant, message);
             } else {
-                out.send(*participant, message);
+                out.send(participant, message);
             }
         }
-        let is_commit = decision == Decision::Commit;
-        // The presumed decision needs no acknowledgment: an inquiry gets it without a record
-        // (Mohan et al.).
-        let must_wait = cx.config().requires_ack(is_commit) && !active.missing.is_empty();
-        if must_wait
-            && active.plan.coordinator == self.id
-            && !(cx.mutant(FORGET_EARLY) && is_commit)
-        {
+
+        if cx.mutant(FORGET_EARLY) && is_commit {
+            return self.forget(txn, out);
+        }
+
+        // A backup only passes a decision on, and keeps nothing.
+        let is_own = active.plan.coordinator == self.id;
+        let awaits_acks = cx.config().requires_ack(is_commit) && !active.missing.is_empty();
+        if is_own && awaits_acks {
             out.set_timer(Alarm::Resend(txn), cx.config().resend);
         } else {
             self.forget(txn, out);
         }
     }
 
+    /// Handles a missing reply to the decision, or to the request that the last agent make it.
     pub(super) fn on_resend(&mut self, cx: &mut Cx<'_>, txn: Txn, out: &mut Out) {
         match self.active.get(txn).map(|active| active.phase) {
             Some(Phase::HandedOver) => self.on_last_agent_timeout(cx, txn, out),
@@ -151,6 +173,7 @@ impl Coordinator {
         }
     }
 
+    /// Records that a participant has the decision, and forgets the transaction once all have it.
     pub(super) fn on_ack(&mut self, txn: Txn, from: NodeId, out: &mut Out) {
         let Some(active) = self.active.get_mut(txn) else { return };
         if !matches!(active.phase, Phase::Decided(_)) {

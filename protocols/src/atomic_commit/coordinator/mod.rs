@@ -16,7 +16,9 @@ use crate::atomic_commit::config::{Phases, Presumption};
 use crate::atomic_commit::directory::Directory;
 use crate::atomic_commit::facts::{Fact, Reason};
 use crate::atomic_commit::message::{Message, State, Verdict, Vote};
-use crate::atomic_commit::mutants::{ABORT_ANYWAY, MAJORITY_VOTE, NO_COLLECTING};
+use crate::atomic_commit::mutants::{
+    ABORT_ANYWAY, MAJORITY_VOTE, NO_COLLECTING, WRONG_PRESUMPTION,
+};
 use crate::atomic_commit::resolution::Inquiry;
 use crate::atomic_commit::roles::{Alarm, CommitRole};
 use crate::atomic_commit::state::{Decision, LastPerClient, Log, Plan, Record, Txn, TxnMap, Waits};
@@ -78,6 +80,11 @@ impl ActiveTxn {
             Some(Vote::Yes(value) | Vote::Read(value)) => *value,
             Some(Vote::No(_)) | None => None,
         })
+    }
+
+    /// The number of votes for a commit: yes, or read-only.
+    fn yes_votes(&self) -> usize {
+        self.votes.iter().filter(|vote| matches!(vote, Some(Vote::Yes(_) | Vote::Read(_)))).count()
     }
 
     /// The reason to commit, by the votes.
@@ -274,36 +281,43 @@ impl Coordinator {
         self.active.insert(txn, ActiveTxn::new(plan, Phase::Collecting));
     }
 
+    /// Records a vote. The first no aborts the transaction, and a yes from every participant
+    /// commits it (Bernstein et al. §7.4).
+    ///
+    /// A majority is not enough: each participant has its own part, which no other can execute.
     fn on_vote(&mut self, cx: &mut Cx<'_>, from: NodeId, (txn, vote): (Txn, Vote), out: &mut Out) {
-        let Some(active) = self.active.get_mut(txn) else { return };
         // A vote after the timeout must not change the decision.
+        let Some(active) = self.active.get_mut(txn) else { return };
         if active.phase != Phase::Collecting {
             return;
         }
+
         let index = active.plan.participants().position(|id| id == from);
         let Some(index) = index else { return };
         active.votes[index] = Some(vote);
-        // A participant that votes no does not commit, so the other votes no longer matter.
-        if let Vote::No(_) = vote
-            && !cx.mutant(MAJORITY_VOTE)
-        {
+
+        let voter_count = active.plan.voters().count();
+        if cx.mutant(MAJORITY_VOTE) {
+            // Bug: a majority outvotes a no.
+            if active.yes_votes() <= voter_count / 2 {
+                return;
+            }
+        } else if let Vote::No(_) = vote {
             return self.decide(cx, txn, (Decision::Abort, Reason::No(from)), out);
-        }
-        let is_yes = |vote: Option<Vote>| matches!(vote, Some(Vote::Yes(_) | Vote::Read(_)));
-        let yes = active.votes.iter().filter(|vote| is_yes(**vote)).count();
-        let all = active.plan.voters().count();
-        // A majority is not enough: each participant has its own part, which no other can execute.
-        let is_enough = if cx.mutant(MAJORITY_VOTE) { yes > all / 2 } else { yes == all };
-        if !is_enough {
+        } else if active.yes_votes() != voter_count {
             return;
         }
+
         if cx.mutant(ABORT_ANYWAY) {
             return self.decide(cx, txn, (Decision::Abort, Reason::AllYes), out);
         }
+
+        // All have voted yes. Plain two-phase commit decides now. Its variants leave the decision
+        // to one last participant, or add a phase before it.
         let why = active.commit_reason();
-        let is_handed_over = active.plan.last_agent.is_some();
+        let has_last_agent = active.plan.last_agent.is_some();
         match cx.config().phases {
-            Phases::Two if is_handed_over => self.hand_over(cx, txn, out),
+            Phases::Two if has_last_agent => self.hand_over(cx, txn, out),
             Phases::Two => self.decide(cx, txn, (Decision::Commit, why), out),
             Phases::Three => self.pre_commit(cx, txn, out),
         }
@@ -347,7 +361,8 @@ impl Coordinator {
         }
     }
 
-    /// A participant in doubt requests the decision from its coordinator or from a backup.
+    /// Answers a participant in doubt with the decision. Without a record of the transaction, its
+    /// coordinator presumes the decision, and a backup inquires of the participants.
     fn on_inquire(&mut self, cx: &mut Cx<'_>, from: NodeId, plan: &Arc<Plan>, out: &mut Out) {
         let txn = plan.txn;
         match self.active.get(txn).map(|active| active.phase) {
@@ -363,16 +378,20 @@ impl Coordinator {
         }
     }
 
+    /// Answers an inquiry about a transaction without a record: it is aborted, unless the protocol
+    /// is presumed commit (Mohan et al.).
+    ///
+    /// A decision other than the presumed one is kept until all have acknowledged it. A participant
+    /// in doubt has not, so the presumption is right for it.
     fn presume(cx: &Cx<'_>, from: NodeId, txn: Txn, out: &mut Out) {
-        let config = cx.config();
-        let wrong = cx.mutant(crate::atomic_commit::mutants::WRONG_PRESUMPTION);
-        // A decision other than the presumed one is kept until all have acknowledged it. A
-        // participant in doubt has not, so the presumption is right for it (Mohan et al.).
-        let decision = match config.presumption {
-            Presumption::Nothing | Presumption::Abort if wrong => Decision::Commit,
+        let mut decision = match cx.config().presumption {
             Presumption::Nothing | Presumption::Abort => Decision::Abort,
             Presumption::Commit => Decision::Commit,
         };
+        if cx.mutant(WRONG_PRESUMPTION) {
+            decision = Decision::Commit;
+        }
+
         out.emit(Fact::Presumed { txn, decision, to: from });
         out.send(from, Message::State { txn, state: State::Decided(decision) });
     }

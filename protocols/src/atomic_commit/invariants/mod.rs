@@ -1,5 +1,16 @@
 //! The invariants of atomic commit. AC1 to AC5 are the properties in Bernstein, Hadzilacos and
 //! Goodman, chapter 7.
+//!
+//! `of` lists them for two or three phases. In the order of reading:
+//!
+//! 1. All nodes reach the same decision: `decisions`.
+//! 2. A decision has its cause: `votes` and `quorum` for a commit, `aborts` and `refusals` else.
+//! 3. What clients see: `balance`, `history`.
+//! 4. A participant does not stay in doubt: `doubts`, `spreading`, `blocking`.
+//! 5. Progress after the faults have ended: `progress`, `rejoin`.
+//!
+//! A *known limit* is a violation that the published protocol has, too. `suspicions` finds those
+//! of three-phase commit, and `limits` marks them.
 
 mod aborts;
 mod balance;

@@ -30,45 +30,53 @@ impl Participant {
         config.doubt_timeout() + config.rank_step().times(u64::try_from(rank).unwrap_or(0))
     }
 
-    /// The decision has not arrived in time.
+    /// Inquires about a decision that has not arrived in time. `inquire` sets the timer again, so
+    /// this repeats until the decision is known.
+    ///
+    /// In two-phase commit a timeout decides nothing: the coordinator may have made either decision
+    /// (Bernstein et al. §7.4). Only three-phase commit lets participants go on without it (§7.5).
     pub(super) fn on_doubt(&mut self, cx: &mut Cx<'_>, txn: Txn, out: &mut Out) {
         let config = cx.config();
         let now = cx.monotonic();
+
+        // Three phases only: a yes without a PREPARED record does not bind.
         if let Some(pending) = self.pending.get(txn).filter(|pending| pending.said_yes) {
-            // In the popular variant a yes does not bind: the participant may abort.
             let by = Source::Timeout(now - pending.since);
             return self.apply_decision(cx, (txn, Decision::Abort), by, out);
         }
+
         let Some(doubt) = self.doubts.get(txn) else { return };
         let waited = now - doubt.last_message;
         if cx.mutant(READY_TIMEOUT_DECIDES) {
+            // Bug: the coordinator may have committed.
             return self.apply_decision(cx, (txn, Decision::Abort), Source::Timeout(waited), out);
         }
-        // In two-phase commit a timeout decides nothing: the coordinator may have made either
-        // decision (Bernstein et al. §7.4).
-        let leads = config.phases == Phases::Three && !doubt.recovering;
-        match config.variant {
-            Variant::Popular if leads => {
-                // Unsafe if only some participants have received the pre-commit: those commit, and
-                // the others abort.
-                let is_pre_committed = self.state(txn) == Some(State::PreCommitted);
-                let decision = if is_pre_committed { Decision::Commit } else { Decision::Abort };
-                self.apply_decision(cx, (txn, decision), Source::Timeout(waited), out);
-            }
-            // A new round would discard the replies to this one, so no round would ever be
-            // complete.
-            Variant::Skeen | Variant::Popular | Variant::Quorum if doubt.inquiry.is_some() => {
-                out.set_timer(Alarm::Doubt(txn), config.collect_timeout());
-            }
-            Variant::Skeen | Variant::Quorum if leads => {
-                out.emit(Fact::TookOver { txn, waited });
-                self.inquire(cx, txn, out);
-            }
-            Variant::Skeen | Variant::Popular | Variant::Quorum => {
-                out.emit(Fact::InDoubt { txn, waited, again: doubt.blocked });
-                self.inquire(cx, txn, out);
-            }
+
+        // Three phases only: a participant that has stayed up replaces the coordinator.
+        let takes_over = config.phases == Phases::Three && !doubt.recovering;
+        if takes_over && config.variant == Variant::Popular {
+            return self.decide_by_timeout(cx, txn, waited, out);
         }
+
+        // A new round would discard the replies to an open one, so none would ever be complete.
+        if doubt.inquiry.is_some() {
+            return out.set_timer(Alarm::Doubt(txn), config.collect_timeout());
+        }
+
+        if takes_over {
+            out.emit(Fact::TookOver { txn, waited });
+        } else {
+            out.emit(Fact::InDoubt { txn, waited, again: doubt.blocked });
+        }
+        self.inquire(cx, txn, out);
+    }
+
+    /// Commits after a pre-commit and aborts without one, as the popular variant of three-phase
+    /// commit does. This is unsafe if only some participants have received the pre-commit.
+    fn decide_by_timeout(&mut self, cx: &mut Cx<'_>, txn: Txn, waited: Duration, out: &mut Out) {
+        let is_pre_committed = self.state(txn) == Some(State::PreCommitted);
+        let decision = if is_pre_committed { Decision::Commit } else { Decision::Abort };
+        self.apply_decision(cx, (txn, decision), Source::Timeout(waited), out);
     }
 
     pub(super) fn on_doubt_max(&mut self, cx: &mut Cx<'_>, txn: Txn, out: &mut Out) {

@@ -208,6 +208,7 @@ impl Participant {
         let Some(pending) = self.pending.get_mut(txn) else { return };
         let plan = Arc::clone(&pending.plan);
         let Some(branch) = plan.branch(self.id) else { return };
+
         for (key, _) in branch.actions.iter() {
             let Err(holder) = self.locks.take(*key, txn) else { continue };
             pending.waits = true;
@@ -219,6 +220,7 @@ impl Participant {
         if pending.waits {
             out.cancel_timer(Alarm::Lock(txn));
         }
+
         if branch.only_reads() {
             // Commit and abort are the same for this part, so it needs no record and no second
             // phase (Mohan et al.).
@@ -228,6 +230,7 @@ impl Participant {
             out.send(plan.coordinator, Message::Vote { txn, vote: Vote::Read(value) });
             return self.unlock(cx, txn, &plan, out);
         }
+
         match self.changes(&branch.actions) {
             Ok(changes) if plan.last_agent == Some(self.id) => {
                 self.decide_as_last_agent(&plan, Ok(changes), out);
@@ -270,6 +273,8 @@ impl Participant {
         Ok(changes)
     }
 
+    /// Forces PREPARED with the changes to disk, then votes yes (Bernstein et al. §7.4). The
+    /// participant is in doubt from here on: it must remain able to commit and to abort.
     fn prepare(
         &mut self,
         cx: &mut Cx<'_>,
@@ -281,28 +286,35 @@ impl Participant {
         let is_locked = |key: Key| self.locks.of(key).is_some_and(|lock| lock.holder == Some(txn));
         assert!(changes.iter().all(|it| is_locked(it.key)), "a prepared change holds its lock");
         assert!(!self.read_only, "a read-only participant prepares no change");
-        let pending = self.pending.remove(txn);
-        let is_pre_commit = pending.is_some_and(|pending| pending.pre_commit);
+
+        // Later messages wait for this record. After a crash, `recover` finds the changes in it,
+        // and takes their locks again.
         let value = changes.first().map(|change| change.redo);
         let record = Record::Prepared(Arc::new(Prepared { plan: Arc::clone(plan), changes }));
         if cx.mutant(YES_BEFORE_FORCE) {
             out.persist_lazily(&mut self.log, record);
         } else {
-            // The yes vote must survive a crash.
             out.persist(&mut self.log, record);
         }
+        let pending = self.pending.remove(txn);
         self.doubts.insert(txn, Doubt::new(cx.monotonic(), false));
+
+        // The vote carries the new value for the client. A variant of three-phase commit has voted
+        // already: it prepares only at the pre-commit, and acknowledges that instead.
+        let is_pre_commit = pending.is_some_and(|pending| pending.pre_commit);
         out.emit(Fact::Prepared { txn, votes: !is_pre_commit });
         if is_pre_commit {
             self.pre_decide(cx, txn, (Decision::Commit, plan.coordinator), out);
         } else {
             out.send(plan.coordinator, Message::Vote { txn, vote: Vote::Yes(value) });
         }
-        // The locks stay until the decision: both outcomes must remain possible, and other
-        // transactions must not depend on either.
+
+        // The locks stay until the decision: other transactions must not depend on either outcome.
         if cx.mutant(UNLOCK_AT_VOTE) {
             self.unlock(cx, txn, plan, out);
         }
+
+        // Without a decision, `on_doubt` inquires, and `on_doubt_max` handles a long wait.
         out.set_timer(Alarm::Doubt(txn), self.inquiry_delay(cx, plan));
         out.set_timer(Alarm::DoubtMax(txn), cx.config().doubt_max());
     }
