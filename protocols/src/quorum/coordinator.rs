@@ -89,11 +89,12 @@ impl Router<Replica> for Coordinator {
     /// A read that found too few copies of the latest version starts again, also while a replica
     /// is down: the write may have completed since.
     fn timed_out(&mut self, _: &Pending) {
-        if self.phase == Phase::Read && self.round.count(|_| true) >= self.quorums.read {
+        if self.phase == Phase::Read && self.reply_count() >= self.quorums.read {
             self.phase = Phase::Idle;
         }
     }
 
+    /// Counts the reply of a replica, and continues the phase that it belongs to.
     fn on_event(
         &mut self,
         cx: &mut Cx<'_, Replica>,
@@ -118,10 +119,12 @@ impl Router<Replica> for Coordinator {
             }
             _ => return Next::Wait,
         };
+
         let Some(pending) = pending else { return Next::Wait };
         if !self.record(cx, round, from, record) {
             return Next::Wait;
         }
+
         match self.phase {
             Phase::Version => self.on_version(cx, pending),
             Phase::Read => self.on_read(cx, pending, out),
@@ -146,6 +149,7 @@ impl Router<Replica> for Coordinator {
 }
 
 impl Coordinator {
+    /// Begins a phase, with a new number and no replies.
     fn enter(&mut self, cx: &mut Cx<'_, Replica>, phase: Phase) {
         self.phase = phase;
         // A late reply shows a replica before this phase began, and may miss a completed write.
@@ -167,31 +171,47 @@ impl Coordinator {
         }
     }
 
-    /// Returns the phase that writes with a counter of at least `counter`.
-    fn write(&mut self, cx: &Cx<'_, Replica>, pending: &Pending, counter: u64) -> Phase {
-        self.counter = counter.max(self.counter + 1);
-        // Concurrent writers can choose the same counter. All replicas must order their writes in
-        // the same way (Lynch and Shvartsman).
-        let writer = if cx.mutant(mutants::NO_WRITER) { 0 } else { pending.request.session };
-        let version = Version { counter: self.counter, writer };
+    /// Chooses the version of the pending write, and returns the phase that sends it. The version
+    /// is unique, and its counter is at least `counter_min`.
+    fn write(&mut self, cx: &Cx<'_, Replica>, pending: &Pending, counter_min: u64) -> Phase {
+        // No counter is used twice: a failed write may have left it on some replicas.
+        self.counter = counter_min.max(self.counter + 1);
+
+        // Concurrent writers can choose the same counter. The ID of the writer breaks the tie, so
+        // that all replicas order their writes in the same way (Lynch and Shvartsman).
+        let mut version = Version { counter: self.counter, writer: pending.request.session };
+        if cx.mutant(mutants::NO_WRITER) {
+            version.writer = 0;
+        }
+
+        // Only writes get here.
         let Operation::Write { value, .. } = pending.request.operation else { return Phase::Read };
-        Phase::Write(Register {
-            key: pending.request.key(),
-            record: Record { version, value: Some(value) },
-        })
+        let record = Record { version, value: Some(value) };
+        Phase::Write(Register { key: pending.request.key(), record })
     }
 
-    /// Records a reply. Returns `false` if it does not count.
+    /// Records a reply to the phase with the number `round`. Returns `false` if it does not count:
+    /// it belongs to another phase, or the replica has replied already.
+    ///
+    /// Quorums overlap only if each consists of different replicas, and a late reply says nothing
+    /// about the present request. `Round::record` makes both checks.
     fn record(&mut self, cx: &Cx<'_, Replica>, round: u64, from: NodeId, record: Record) -> bool {
-        let is_late = round != self.round.number();
-        let round =
-            if cx.mutant(mutants::COUNT_LATE_REPLIES) { self.round.number() } else { round };
-        let mut counted_for = from;
-        if cx.mutant(mutants::COUNT_DUPLICATES) && !is_late && self.round.has_reply(from) {
-            let other = self.replicas.iter().find(|id| !self.round.has_reply(**id));
-            counted_for = other.copied().unwrap_or(from);
+        if cx.mutant(mutants::COUNT_LATE_REPLIES) {
+            // Bug: each reply passes for one to this phase.
+            return self.round.record(self.round.number(), from, record);
         }
-        self.round.record(round, counted_for, record)
+        if cx.mutant(mutants::COUNT_DUPLICATES) && self.round.has_reply(from) {
+            // Bug: a duplicate passes for the reply of another replica.
+            let silent = self.replicas.iter().copied().find(|id| !self.round.has_reply(*id));
+            return self.round.record(round, silent.unwrap_or(from), record);
+        }
+
+        self.round.record(round, from, record)
+    }
+
+    /// Returns the number of replicas that have replied in this phase.
+    fn reply_count(&self) -> u64 {
+        self.round.count(|_| true)
     }
 
     /// Returns the highest version in the replies, and the number of replies with it.
@@ -207,73 +227,92 @@ impl Coordinator {
         self.reads_from.iter().all(|replica| self.round.has_reply(*replica))
     }
 
+    /// Handles a reply in the first phase of a write. Once N - W + 1 replicas have reported their
+    /// versions, begins to write with a higher one (Lynch and Shvartsman).
     fn on_version(&mut self, cx: &mut Cx<'_, Replica>, pending: &Pending) -> Next {
-        if self.round.count(|_| true) < self.quorums.version() {
-            return Next::Wait;
-        }
         // W acknowledgments leave out at most N - W replicas. One more reply than that includes
         // each completed write, whatever R is.
+        if self.reply_count() < self.quorums.version() {
+            return Next::Wait;
+        }
+
         let (latest, _) = self.latest(pending);
-        let write = self.write(cx, pending, latest.record.version.counter + 1);
-        assert!(latest.record.version.counter < self.counter, "a write exceeds what it has read");
-        self.enter(cx, write);
+        let highest = latest.record.version.counter;
+        let phase = self.write(cx, pending, highest + 1);
+        assert!(highest < self.counter, "a write exceeds what it has read");
+
+        self.enter(cx, phase);
         Next::Send
     }
 
+    /// Handles a reply to a read. Once R replicas have replied, chooses the highest version. The
+    /// setting `reads` decides what happens if fewer than W of them have it.
     fn on_read(
         &mut self,
         cx: &mut Cx<'_, Replica>,
         pending: &Pending,
         out: &mut Out<Replica>,
     ) -> Next {
-        let Quorums { read, write, .. } = self.quorums;
-        let replies = self.round.count(|_| true);
-        if replies < read {
+        let replies = self.reply_count();
+        if replies < self.quorums.read {
             return Next::Wait;
         }
+
         // If R + W > N, one of the replies has the last completed write or a later one (Gifford).
         // The version decides, not the number of copies.
         let (register, copies) = self.latest(pending);
         assert!((1..=replies).contains(&copies), "the latest version is one of the replies");
-        let writes_back = !cx.mutant(mutants::NO_WRITE_BACK) && register.record.value.is_some();
+
+        // With fewer than W copies the write may be incomplete, and a later read can miss it.
+        let needed = self.quorums.write;
         match cx.config().reads {
-            // With fewer than W copies the write may be incomplete, and a later read can miss it.
-            Reads::Confirmed if copies < write => {
+            // The reader waits for more copies.
+            Reads::Confirmed if copies < needed => {
                 if self.has_all_replies() {
-                    out.emit(Fact::ReadUnconfirmed { register, copies, replies, needed: write });
+                    out.emit(Fact::ReadUnconfirmed { register, copies, replies, needed });
                 }
-                Next::Wait
+                return Next::Wait;
             }
-            // The reader completes the write itself, since the writer may have crashed. No later
-            // read then returns an older value (Attiya, Bar-Noy and Dolev).
-            Reads::WriteBack if copies < write && writes_back => {
+            Reads::WriteBack if cx.mutant(mutants::NO_WRITE_BACK) => {}
+            // The reader makes the copies itself, unless the register was never written.
+            Reads::WriteBack if copies < needed && register.record.value.is_some() => {
                 out.emit(Fact::WriteBackBegan { register, copies, replies });
                 self.write_back(cx, register);
-                Next::Send
+                return Next::Send;
             }
-            Reads::Plain | Reads::Confirmed | Reads::WriteBack => {
-                let version = register.record.version;
-                out.emit(Fact::ReadCompleted { register, version, copies, replies });
-                self.phase = Phase::Returned(register);
-                // The read does not wait for repairs, so they do not make it linearizable.
-                for reply in self.round.replies() {
-                    Self::repair(cx, register, *reply, out);
-                }
-                Next::Finish(Ending::Ok(Reply::Value(register.record.value)))
-            }
+            Reads::Plain | Reads::Confirmed | Reads::WriteBack => {}
         }
+
+        let version = register.record.version;
+        out.emit(Fact::ReadCompleted { register, version, copies, replies });
+        self.phase = Phase::Returned(register);
+
+        // The read does not wait for repairs, so they do not make it linearizable.
+        for reply in self.round.replies() {
+            Self::repair(cx, register, *reply, out);
+        }
+        Next::Finish(Ending::Ok(Reply::Value(register.record.value)))
     }
 
-    /// Begins to write a register back. The replicas that have it already count as acknowledged.
+    /// Begins the second phase of a read: writes the chosen register with its version unchanged.
+    /// `on_acknowledgment` returns the value once W replicas have it.
+    ///
+    /// The reader completes the write itself, since the writer may have crashed. No later read
+    /// then returns an older value (Attiya, Bar-Noy and Dolev).
     fn write_back(&mut self, cx: &mut Cx<'_, Replica>, register: Register) {
         assert!(register.record.value.is_some(), "only a written register is written back");
         let read = self.round.clone();
         self.enter(cx, Phase::Write(register));
-        for (id, record) in read.replies().iter().filter(|(_, other)| *other == register.record) {
-            self.round.record(self.round.number(), *id, *record);
+
+        // The replicas that have reported this version count as acknowledged.
+        for &(replica, record) in read.replies() {
+            if record == register.record {
+                self.round.record(self.round.number(), replica, record);
+            }
         }
     }
 
+    /// Completes a write, or a read that writes back, once W replicas have acknowledged it.
     fn on_acknowledgment(
         &mut self,
         cx: &Cx<'_, Replica>,
@@ -282,13 +321,17 @@ impl Coordinator {
         out: &mut Out<Replica>,
     ) -> Next {
         let Quorums { write, replicas, .. } = self.quorums;
-        let copies = self.round.count(|_| true);
+        let copies = self.reply_count();
         assert!(copies <= replicas, "each replica counts once");
+
         let is_write = matches!(pending.request.operation, Operation::Write { .. });
-        if copies < write && (is_write || !cx.mutant(mutants::WRITE_BACK_TO_ONE)) {
+        if cx.mutant(mutants::WRITE_BACK_TO_ONE) && !is_write {
+            // Bug: one acknowledgment ends a write-back.
+        } else if copies < write {
             return Next::Wait;
         }
-        if is_write && cx.mutant(mutants::WRITE_RETURNS_VALUE) {
+
+        if cx.mutant(mutants::WRITE_RETURNS_VALUE) && is_write {
             return Next::Finish(Ending::Ok(Reply::Value(register.record.value)));
         }
         if is_write {

@@ -50,6 +50,8 @@ impl Service for Replica {
         Self { registers: disk.clone(), latest: disk.iter().max_by_key(|it| it.record.version) }
     }
 
+    /// Answers a read with the stored register, and acknowledges a write. Both replies wait until
+    /// earlier writes are on disk.
     fn step(&mut self, cx: &mut Cx<'_, Self>, event: EventOf<Self>, out: &mut Out<Self>) {
         match event {
             Event::Message { from, message: Message::Read { round, key } } => {
@@ -100,25 +102,32 @@ impl Service for Replica {
 }
 
 impl Replica {
-    /// Stores a register if its version is later than the stored one.
+    /// Writes a register to disk if its version is higher than the stored one (Attiya, Bar-Noy and
+    /// Dolev). The version of a replica thus never decreases.
     fn store(&mut self, cx: &Cx<'_, Self>, register: Register, out: &mut Out<Self>) {
         let own = self.registers.get(register.key);
         let version = register.record.version;
+
         // Retries, write-backs and repairs deliver the same write again.
         if own.version == version {
             return;
         }
+
         // Writes arrive in any order. A late one must not take a newer one out of its quorum.
-        if version < own.version && !cx.mutant(mutants::STORE_OLDER) {
+        if cx.mutant(mutants::STORE_OLDER) {
+            // Bug: the write that arrives last wins.
+        } else if version < own.version {
             out.emit(Fact::OlderIgnored { register, own: Register { record: own, ..register } });
             return;
         }
+
         if cx.mutant(mutants::ACK_BEFORE_FSYNC) {
             out.persist_lazily(&mut self.registers, register);
         } else {
             // The acknowledgment waits for the disk: two quorums may share only this replica.
             out.persist(&mut self.registers, register);
         }
+
         self.latest = Some(register);
         out.emit(Fact::Stored { register, version });
     }
