@@ -10,16 +10,26 @@ declare const Buffer: {
   concat(parts: Bytes[]): Bytes;
   from(bytes: number[]): Bytes;
 };
+interface Output {
+  _handle?: { setBlocking(isBlocking: boolean): void };
+}
 declare const process: {
   env: Record<string, string | undefined>;
-  stdout: { write(text: string): void; writableLength: number };
+  stdout: Output;
+  stderr: Output;
+  getActiveResourcesInfo(): string[];
   exit(code: number): never;
   on(event: "beforeExit", listener: () => void): void;
 };
+declare module "node:async_hooks" {
+  const AsyncResource: { bind(callback: () => void): () => void };
+}
 declare module "node:crypto" {
   const webcrypto: object;
 }
 declare module "node:fs" {
+  function fstatSync(file: number): { ino: number };
+  function writeSync(file: number, text: string): number;
   function readSync(file: number, buffer: Bytes): number;
 }
 declare module "node:module" {
@@ -32,6 +42,7 @@ declare module "node:stream" {
   }
 }
 declare module "node:timers" {
+  function setInterval(callback: () => void, ms: number): { unref(): void };
   function setImmediate(callback: () => void): void;
 }
 declare module "node:timers/promises" {
@@ -39,4 +50,7 @@ declare module "node:timers/promises" {
 }
 declare module "node:util" {
   const promisify: { custom: symbol };
+}
+declare module "node:worker_threads" {
+  const isMainThread: boolean;
 }

@@ -4,6 +4,7 @@
 // then emits `beforeExit`, on which the prelude runs the next timer or delivers the next message.
 "use strict";
 
+const { AsyncResource } = require("node:async_hooks");
 const nodeCrypto = require("node:crypto");
 const fs = require("node:fs");
 const { syncBuiltinESMExports } = require("node:module");
@@ -11,22 +12,35 @@ const { Readable } = require("node:stream");
 const nodeTimers = require("node:timers");
 const timerPromises = require("node:timers/promises");
 const { promisify } = require("node:util");
+const { isMainThread } = require("node:worker_threads");
+
+const { readSync: realReadSync } = fs;
+const { setInterval: realSetInterval } = nodeTimers;
 
 const MICROSECOND = 1e3;
 const MILLISECOND = 1e6;
 const EPOCH_MS = 1.7e12;
 const DELAY_MS_MAX = 2 ** 31 - 1;
-const NAME = "partitura-prelude";
 /** After this many readings of the clock without an input, the next one takes a millisecond. */
 const READINGS_MAX = 1000;
+/** The limit in a process that may be a launcher or a compiler, which must leave stdin alone. */
+const LAUNCHER_READINGS_MAX = 100_000;
+/** The longest wait for something other than a timer, a message or a file, in real seconds. */
+const STALL_SECONDS_MAX = 5;
+/** This text is equal in processes that share their stdin and stdout. */
+const PIPES = `${fs.fstatSync(0).ino}:${fs.fstatSync(1).ino}`;
 
 /** @typedef {(...args: unknown[]) => void} Callback */
 
 /** Nanoseconds since the start of the run. */
-let now = 0;
+let now = Number(process.env.PARTITURA_NOW);
+let lastReading = 0;
 let readingsSinceInput = 0;
-/** @type {number[]} The times of the unanswered sleeps; the earliest is last. */
-const alarms = [];
+/** Whether the first line has been read, by this process or its parent. */
+let hasBegun = process.env.PARTITURA_PRELUDE === `taken ${PIPES}`;
+/** Whether the program reads `process.stdin`. A launcher does not. */
+let isListening = false;
+let stallSeconds = 0;
 /** @type {Map<number, Timer>} The pending timers by id, in the order in which they were set. */
 const timers = new Map();
 let lastTimerId = 0;
@@ -35,7 +49,11 @@ const chunk = Buffer.alloc(1 << 16);
 let received = Buffer.alloc(0);
 /** @type {string[]} Messages wait for the timers that are due. */
 const undelivered = [];
-const input = new Readable({ read() {} });
+const input = new Readable({
+  read() {
+    isListening = true;
+  },
+});
 
 /** Has the methods of `Timeout` in Node.js. */
 class Timer {
@@ -47,10 +65,11 @@ class Timer {
    */
   constructor(callback, ms, args, repeats) {
     this.id = ++lastTimerId;
-    this.callback = callback.bind(this, ...args);
+    this.callback = AsyncResource.bind(callback.bind(this, ...args));
     this.delay = (ms >= 1 && ms <= DELAY_MS_MAX ? Math.trunc(ms) : 1) * MILLISECOND;
     this.repeats = repeats;
     this.isClosed = false;
+    this.isReferenced = true;
     this.due = 0;
     this.refresh();
   }
@@ -62,7 +81,9 @@ class Timer {
   }
 
   refresh() {
-    this.due = now + this.delay;
+    // It counts from the next millisecond, so that even `Date` shows more than the delay.
+    const startMs = Math.ceil((Math.max(now, lastReading) + MICROSECOND) / MILLISECOND);
+    this.due = startMs * MILLISECOND + this.delay;
     timers.delete(this.id);
     if (!this.isClosed) timers.set(this.id, this);
     return this;
@@ -74,10 +95,17 @@ class Timer {
     return this;
   }
 
-  // A server lives as long as its stdin, so references to timers have no effect.
-  ref() { return this; }
-  unref() { return this; }
-  hasRef() { return true; }
+  ref() {
+    this.isReferenced = true;
+    return this;
+  }
+
+  unref() {
+    this.isReferenced = false;
+    return this;
+  }
+
+  hasRef() { return this.isReferenced; }
   [Symbol.toPrimitive]() { return this.id; }
 }
 
@@ -99,11 +127,16 @@ function runDue() {
   return true;
 }
 
+/** Keeps the process alive as long as Node.js would: for its stdin, or for a timer. */
+function scheduleStep() {
+  if (isListening || [...timers.values()].some((timer) => timer.hasRef())) {
+    nodeTimers.setImmediate(step);
+  }
+}
+
 /** Does one thing, so that its promises settle before the next. */
 function step() {
-  if (runDue()) return;
-  setAlarm(nextTimer()?.due ?? Infinity);
-  receive();
+  if (!runDue()) awaitInput(nextTimer()?.due);
 }
 
 /** Runs all that is due, even if a loop of `setImmediate` keeps the event loop busy. */
@@ -113,45 +146,56 @@ function catchUp() {
 
 /** Returns the simulated time. It passes for a program that reads it in a loop. */
 function readTime() {
-  if (++readingsSinceInput > READINGS_MAX && process.stdout.writableLength === 0) {
-    const due = now + MILLISECOND;
-    while (now < due && process.stdout.writableLength === 0) {
-      setAlarm(due);
-      receive();
-    }
+  const limit = hasBegun || isListening ? READINGS_MAX : LAUNCHER_READINGS_MAX;
+  if (++readingsSinceInput > limit) {
+    const due = Math.max(now + MILLISECOND, lastReading);
+    while (now < due) awaitInput(due);
     nodeTimers.setImmediate(catchUp);
   }
-  return now;
+  return Math.max(now, lastReading);
 }
 
 /**
- * Asks for an input at this time, unless one comes by then.
- * @param {number} due
+ * Writes the end mark for the last line, and waits for the next.
+ * @param {number | undefined} due The time of the next timer.
  */
-function setAlarm(due) {
-  if ((alarms.at(-1) ?? Infinity) <= due) return;
-  alarms.push(due);
-  const body = { type: "sleep", ms: Math.ceil((due - now) / MILLISECOND) };
-  process.stdout.write(JSON.stringify({ src: NAME, dest: "sim-clock", body }) + "\n");
+function awaitInput(due) {
+  if (hasBegun) writeMark(due === undefined ? "idle" : `idle ${due}`);
+  receive();
+}
+
+/**
+ * Ends a program that the clock cannot run.
+ * @param {string} cause It continues "the program ...".
+ */
+function refuse(cause) {
+  if (!hasBegun) receive();
+  writeMark(`unsupported ${cause}`);
+  process.exit(2);
+}
+
+/** @param {string} text */
+function writeMark(text) {
+  fs.writeSync(1, `\x1e${text}\n`);
 }
 
 /** Waits for a line, and sets the clock. */
 function receive() {
-  // Only the event loop can write what did not fit into the pipe.
-  if (process.stdout.writableLength > 0) return;
+  if (!hasBegun) process.env.PARTITURA_PRELUDE = `taken ${PIPES}`;
+  hasBegun = true;
   while (!received.includes("\n")) {
-    const count = fs.readSync(0, chunk);
+    const count = realReadSync(0, chunk);
     if (count === 0) process.exit(0);
     received = Buffer.concat([received, chunk.subarray(0, count)]);
   }
   const end = received.indexOf("\n") + 1;
   const line = received.subarray(0, end).toString();
   received = received.subarray(end);
-  const comma = line.indexOf(",");
-  now = Number(line.slice('{"now":'.length, comma));
+  now = parseInt(line.slice('{"now":'.length), 10);
   readingsSinceInput = 0;
-  if (line.includes(`"${NAME}"`)) alarms.pop();
-  else undelivered.push("{" + line.slice(comma + 1));
+  stallSeconds = 0;
+  const comma = line.indexOf(",");
+  if (comma >= 0) undelivered.push("{" + line.slice(comma + 1));
 }
 
 /** @type {(ms: number, value?: unknown, options?: {signal?: AbortSignal}) => Promise<unknown>} */
@@ -173,7 +217,7 @@ async function* ticks(...args) {
 }
 
 function replaceTimers() {
-  /** @type {(repeats: boolean) => (callback: Callback, ms: number, ...args: unknown[]) => Timer} */
+  /** @type {(repeats: boolean) => (run: Callback, ms: number, ...args: unknown[]) => Timer} */
   const setter = (repeats) => (callback, ms, ...args) => new Timer(callback, ms, args, repeats);
   /** @param {unknown} timer */
   const clear = (timer) => void timers.get(Number(timer))?.close();
@@ -196,22 +240,22 @@ function replaceTimers() {
 }
 
 function replaceTime() {
-  let reading = 0;
   // It never repeats a value: programs make ids from the time, or loop until it changes.
-  const readClock = () => (reading = Math.max(reading + MICROSECOND, readTime()));
-  Date.now = () => EPOCH_MS + Math.floor(readClock() / MILLISECOND);
+  const readClock = () => (lastReading = Math.max(lastReading + MICROSECOND, readTime()));
+  Date.now = () => EPOCH_MS + Math.floor(readTime() / MILLISECOND);
   globalThis.Date = new Proxy(Date, {
     apply: () => new Date().toString(),
     construct: (real, args, target) =>
       Reflect.construct(real, args.length > 0 ? args : [Date.now()], target),
   });
   performance.now = () => readClock() / MILLISECOND;
+  Object.defineProperty(performance, "timeOrigin", { value: EPOCH_MS });
   const hrtime = ([seconds, nanoseconds] = [0, 0]) => {
     const elapsed = readClock() - seconds * 1e9 - nanoseconds;
     return [Math.floor(elapsed / 1e9), elapsed % 1e9];
   };
   hrtime.bigint = () => BigInt(readClock());
-  Object.assign(process, { hrtime, uptime: () => readTime() / 1e9 });
+  Object.assign(process, { hrtime, uptime: () => readClock() / 1e9 });
 }
 
 /** @param {number} state The seed. */
@@ -235,15 +279,57 @@ function replaceRandom(state) {
   Object.assign(nodeCrypto.webcrypto, { randomUUID });
 }
 
-// A child process does not get the input of the simulator, so it must not inherit the variable.
-if (process.env.PARTITURA_PRELUDE) {
-  delete process.env.PARTITURA_PRELUDE;
+function replacePipes() {
+  Object.defineProperty(process, "stdin", { value: Object.assign(input, { fd: 0 }) });
+  // Node.js would queue what does not fit into a pipe, and a mark could overtake it.
+  process.stdout._handle?.setBlocking(true);
+  process.stderr._handle?.setBlocking(true);
+}
+
+/** Refuses the functions of `fs` on stdin: they would take the lines from the prelude. */
+function refuseDirectInput() {
+  for (const name of ["open", "openSync", "read", "readSync", "readFile", "readFileSync"]) {
+    const guarded = new Proxy(Reflect.get(fs, name), {
+      apply(real, self, args) {
+        const isStdin = args[0] === 0 || args[0] === "/dev/stdin";
+        if (isStdin) refuse("reads its input with `fs` instead of `process.stdin`");
+        return Reflect.apply(real, self, args);
+      },
+    });
+    Reflect.set(fs, name, guarded);
+  }
+}
+
+/**
+ * Refuses a server whose event loop neither works nor empties. It cannot refuse workers and child
+ * processes as they start, because loaders for TypeScript use both.
+ */
+function refuseStalls() {
+  const check = () => {
+    const isWorking = process.getActiveResourcesInfo().some((kind) => /Immediate|FSReq/.test(kind));
+    stallSeconds = isListening && !isWorking ? stallSeconds + 1 : 0;
+    if (stallSeconds >= STALL_SECONDS_MAX) {
+      refuse("keeps a socket, a worker or a child process open");
+    }
+  };
+  realSetInterval(check, 1000).unref();
+}
+
+function install() {
+  if (hasBegun) refuse("passes its stdin to another program after it has waited");
+  process.env.PARTITURA_PRELUDE = PIPES;
+  // `tsx` draws random numbers when it compiles, so its cache would change those of the program.
+  process.env.TSX_DISABLE_CACHE = "1";
   replaceTimers();
   replaceTime();
   replaceRandom(Number(process.env.PARTITURA_SEED));
-  Object.defineProperty(process, "stdin", { value: input });
+  replacePipes();
+  refuseDirectInput();
+  refuseStalls();
   syncBuiltinESMExports();
-  process.on("beforeExit", () => nodeTimers.setImmediate(step));
-  // The program must not start before the time is known.
-  receive();
+  process.on("beforeExit", scheduleStep);
 }
+
+// A child process with other pipes does not talk to Partitura, and runs without the prelude.
+const hasPipes = ["1", PIPES, `taken ${PIPES}`].includes(process.env.PARTITURA_PRELUDE ?? "");
+if (hasPipes && isMainThread) install();

@@ -17,7 +17,6 @@ const (
 	simMicrosecond = 1_000
 	simMillisecond = 1_000_000
 	simEpoch       = 1_700_000_000_000 * simMillisecond
-	simName        = `"partitura-prelude"`
 
 	simInputsPerCollection = 128
 	// After this many readings of the clock without an input, the next one takes a millisecond.
@@ -26,9 +25,8 @@ const (
 
 var (
 	simStart    int64     // The time of day at which the run began.
-	simReading  int64     // The last time of day that the program has read.
-	simReadings int       // How often it has read the clock since the last input.
-	simAlarms   []int64   // The times of the unanswered sleeps; the earliest is last.
+	simReadings int       // How often the program has read the clock since the last input.
+	simHasBegun bool      // Whether the first line has been read.
 	simReceived []byte    // What has been read from the real stdin, and not yet processed.
 	simInput    []byte    // What the program has yet to read.
 	simHasInput chan bool // Wakes a goroutine that waits for simInput.
@@ -46,20 +44,22 @@ func init() {
 	SimRandom.state = uint64(seed)
 	// Servers that seed a generator with the time must get different numbers.
 	simStart = simEpoch + seed%simMillisecond
+	faketime = simStart + simNumber(gogetenv("PARTITURA_NOW"))
 	simHasInput = make(chan bool, 1)
-	// The program must not start before the time is known.
-	simDeliver(simReceive())
 	go simServe()
 }
 
-// simServe takes the next input whenever the program has nothing left to do.
+// simServe takes the next input whenever the program has nothing left to do. A panic keeps
+// the only processor until the process ends, so no end mark follows it.
 func simServe() {
 	for inputs := 1; ; inputs++ {
 		simAwaitIdle()
 		if inputs%simInputsPerCollection == 0 {
 			simCollectGarbage()
 		}
-		simSetAlarm(timeSleepUntil())
+		if simHasBegun {
+			simEndStep(timeSleepUntil())
+		}
 		message := simReceive()
 		// The timers that are due precede the message.
 		simAwaitIdle()
@@ -91,25 +91,34 @@ func simBeforeIdle() (next *g, isOtherReady bool) {
 	return next, false
 }
 
-// simSetAlarm asks for an input at the time of the next timer, unless one comes by then.
-func simSetAlarm(due int64) {
-	if due == maxWhen || len(simAlarms) > 0 && simAlarms[len(simAlarms)-1] <= due {
+// simEndStep writes the end mark, with the time of the next timer if there is one.
+func simEndStep(due int64) {
+	if due == maxWhen {
+		simWriteMark("idle")
 		return
 	}
-	simAlarms = append(simAlarms, due)
-	ms := int64(0)
-	if due > faketime {
-		ms = (due - faketime + simMillisecond - 1) / simMillisecond
+	if due < faketime {
+		due = faketime
 	}
 	var digits [20]byte
-	line := append(simChunk[:0], `{"src":`+simName+`,"dest":"sim-clock",`...)
-	line = append(line, `"body":{"type":"sleep","ms":`...)
-	line = append(line, itoa(digits[:], uint64(ms))...)
-	line = append(line, "}}\n"...)
+	simWriteMark("idle " + string(itoa(digits[:], uint64(due-simStart))))
+}
+
+// SimRefuse ends a program that the clock cannot run. The cause continues "the program ...".
+func SimRefuse(cause string) {
+	if !simHasBegun {
+		simReceive()
+	}
+	simWriteMark("unsupported " + cause)
+	exit(2)
+}
+
+func simWriteMark(text string) {
+	line := []byte("\x1e" + text + "\n")
 	write1(1, unsafe.Pointer(&line[0]), int32(len(line)))
 }
 
-// simReceive waits for a line, sets the clock, and returns the message without the time.
+// simReceive waits for a line and sets the clock. It returns the message, or "" if there is none.
 func simReceive() string {
 	for bytealg.IndexByte(simReceived, '\n') < 0 {
 		count := read(0, unsafe.Pointer(&simChunk[0]), int32(len(simChunk)))
@@ -122,15 +131,21 @@ func simReceive() string {
 	end := bytealg.IndexByte(simReceived, '\n') + 1
 	line := string(simReceived[:end])
 	simReceived = simReceived[end:]
-	comma := bytealg.IndexByteString(line, ',')
-	faketime = simStart + simNumber(line[len(`{"now":`):comma])
+	simHasBegun = true
 	simReadings = 0
+	// Readings may have moved the clock beyond the time of the line.
+	if now := simStart + simNumber(line[len(`{"now":`):]); now > faketime {
+		faketime = now
+	}
+	comma := bytealg.IndexByteString(line, ',')
+	if comma < 0 {
+		return ""
+	}
 	return "{" + line[comma+1:]
 }
 
 func simDeliver(message string) {
-	if simContains(message, simName) {
-		simAlarms = simAlarms[:len(simAlarms)-1]
+	if message == "" {
 		return
 	}
 	simInput = append(simInput, message...)
@@ -139,24 +154,18 @@ func simDeliver(message string) {
 	}
 }
 
-// simReadClock never repeats a time of day: programs make ids from it, or loop until it changes.
-func simReadClock() (seconds int64, nanoseconds int32, monotonic int64) {
-	simReading += simMicrosecond
-	if simReading < faketime {
-		simReading = faketime
-	}
-	return simReading / 1e9, int32(simReading % 1e9), faketime
-}
-
-// SimCountReading lets time pass for a goroutine that reads the clock in a loop.
+// SimCountReading lets time pass before each reading of the clock: programs make ids from the
+// time, loop until it changes, or expect that more than d has passed after Sleep(d).
 func SimCountReading() {
-	// The scheduler reads the clock when a timer fires, and cannot sleep.
-	if !simIsProgram() {
+	simReadings++
+	if simReadings <= simReadingsMax {
+		faketime += simMicrosecond
 		return
 	}
-	simReadings++
-	if simReadings > simReadingsMax {
+	// The runtime reads the clock when a timer fires, and cannot sleep then.
+	if simIsProgram() {
 		timeSleep(simMillisecond)
+		faketime += simMicrosecond
 	}
 }
 
@@ -197,20 +206,13 @@ func (generator *simGenerator) Read(buffer []byte) (int, error) {
 	return len(buffer), nil
 }
 
-// The runtime cannot import strconv and strings.
-
-func simNumber(digits string) (number int64) {
-	for _, digit := range digits {
+// simNumber parses the digits with which a text begins. The runtime cannot import strconv.
+func simNumber(text string) (number int64) {
+	for _, digit := range text {
+		if digit < '0' || digit > '9' {
+			break
+		}
 		number = 10*number + int64(digit-'0')
 	}
 	return number
-}
-
-func simContains(text, part string) bool {
-	for ; len(text) >= len(part); text = text[1:] {
-		if text[:len(part)] == part {
-			return true
-		}
-	}
-	return false
 }

@@ -8,119 +8,30 @@ from __future__ import annotations
 import _thread
 import builtins
 import datetime
+import errno
 import io
-import math
 import os
 import queue
 import random
 import select
 import selectors
+import signal
+import subprocess
 import sys
 import threading
 import time
 from collections.abc import Callable
+from select import select as real_select
+from types import SimpleNamespace
+
+from partitura_scheduler import MILLISECOND, SECOND, Scheduler, Simulator, Waiter, identify_pipes
 
 # Importing `typing` would slow down each start.
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-MICROSECOND = 10**3
-MILLISECOND = 10**6
-SECOND = 10**9
 EPOCH = 1_700_000_000 * SECOND
-NAME = b'"partitura-prelude"'
-SLEEP = b'{"src":%s,"dest":"sim-clock","body":{"type":"sleep","ms":%d}}\n'
-# After this many waits without an input, each poll takes time. A loop would stop the clock.
-POLLS_MAX = 100
-# After this many readings of the clock without an input, the next one takes a millisecond.
-READINGS_MAX = 1000
-
-real_select = select.select
-
-
-class Simulator:
-    """Reads the real stdin, and passes the messages to a pipe that takes its place."""
-
-    def __init__(self) -> None:
-        self.now = 0
-        # The times of the unanswered sleeps; the earliest is last.
-        self.alarms: list[float] = []
-        self.undelivered = b""
-        self.input = os.fdopen(os.dup(0), "rb")
-        self.output = os.dup(1)
-        reader, self.pipe = os.pipe()
-        os.dup2(reader, 0)
-        os.close(reader)
-        os.set_blocking(self.pipe, False)
-
-    def advance(self, due: float) -> None:
-        """Delivers a message, or else waits for the next one, at most until the time `due`."""
-        if self.undelivered and real_select([], [self.pipe], [], 0)[1]:
-            self.undelivered = self.undelivered[os.write(self.pipe, self.undelivered) :]
-            return
-        if due < (self.alarms[-1] if self.alarms else math.inf):
-            self.alarms.append(due)
-            os.write(self.output, SLEEP % (NAME, math.ceil((due - self.now) / MILLISECOND)))
-        line = self.input.readline()
-        if not line:
-            os._exit(0)
-        stamp, rest = line.split(b",", 1)
-        self.now = int(stamp[len(b'{"now":') :])
-        if NAME in rest:
-            self.alarms.pop()
-        else:
-            self.undelivered += b"{" + rest
-
-
-class Waiter:
-    """A thread that can continue once a condition holds, or at the time `due`."""
-
-    def __init__(self, is_ready: Callable[[], bool], due: float = math.inf) -> None:
-        self.is_ready = is_ready
-        self.due = due
-        self.turn = _thread.allocate_lock()
-        self.turn.acquire()
-
-
-class Scheduler:
-    """Decides which thread runs. Only that thread calls it."""
-
-    def __init__(self) -> None:
-        self.waiters: list[Waiter] = []
-        self.waits_since_input = 0
-        self.readings_since_input = 0
-
-    def read_time(self) -> int:
-        """Returns the simulated time. It passes for a thread that reads it in a loop."""
-        self.readings_since_input += 1
-        if self.readings_since_input > READINGS_MAX:
-            self.wait(lambda: False, MILLISECOND / SECOND)
-        return simulator.now
-
-    def wait(self, is_ready: Callable[[], bool], seconds: float | None = None) -> bool:
-        """Lets other threads run until the condition holds. Returns `False` at the timeout."""
-        self.waits_since_input += 1
-        waiter = Waiter(is_ready)
-        if seconds is not None and seconds != math.inf:
-            takes_time = seconds > 0 or self.waits_since_input > POLLS_MAX
-            waiter.due = simulator.now + (max(1, round(seconds * SECOND)) if takes_time else 0)
-        self.waiters.append(waiter)
-        self.pass_turn()
-        waiter.turn.acquire()
-        return is_ready()
-
-    def pass_turn(self) -> None:
-        """Of the threads that can continue, wakes the one that has waited longest."""
-        while True:
-            for waiter in self.waiters:
-                if waiter.due <= simulator.now or waiter.is_ready():
-                    self.waiters.remove(waiter)
-                    waiter.turn.release()
-                    return
-            self.waits_since_input = 0
-            self.readings_since_input = 0
-            simulator.advance(min(waiter.due for waiter in self.waiters))
 
 
 class Lock:
@@ -131,7 +42,7 @@ class Lock:
 
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
         if self.is_locked and blocking:
-            scheduler.wait(lambda: not self.is_locked, None if timeout < 0 else timeout)
+            scheduler.wait(lambda: not self.is_locked, None if timeout == -1 else timeout)
         was_free = not self.is_locked
         self.is_locked = True
         return was_free
@@ -152,6 +63,16 @@ class Lock:
 
     def _at_fork_reinit(self) -> None:
         self.is_locked = False
+
+
+class Builtin:
+    """A function that does not become a method in a class. `logging` and `pathlib` rely on that."""
+
+    def __init__(self, function: Callable[..., object]) -> None:
+        self.function = function
+
+    def __call__(self, *args: object, **options: object) -> object:
+        return self.function(*args, **options)
 
 
 def replace(owner: object, **attributes: object) -> None:
@@ -182,7 +103,7 @@ def replace_threads() -> None:
         return thread in alive or thread is threading.main_thread()
 
     def join(thread: threading.Thread, timeout: float | None = None) -> None:
-        scheduler.wait(lambda: not is_alive(thread), timeout)
+        scheduler.wait(lambda: not is_alive(thread), None if timeout is None else max(timeout, 0))
 
     replace(threading.Thread, start=start, _bootstrap=bootstrap, is_alive=is_alive, join=join)
     # The versions of `RLock` and `SimpleQueue` in C would wait without passing the turn.
@@ -192,53 +113,129 @@ def replace_threads() -> None:
     after_main_thread(scheduler.wait, lambda: all(thread.daemon for thread in alive))
 
 
+def descriptor(file: Any) -> int:
+    return file if isinstance(file, int) else int(file.fileno())
+
+
+def select_files(
+    reads: Any, writes: Any, errors: Any, timeout: float | None = None
+) -> tuple[list[Any], list[Any], list[Any]]:
+    """Replaces `select.select`. A wait for stdin alone needs no system call."""
+    inputs = [file for file in reads if descriptor(file) == 0]
+    others = [file for file in reads if file not in inputs]
+    # Partitura empties stdout and stderr within the step, so that takes no simulated time.
+    for file in writes:
+        if descriptor(file) in (1, 2):
+            real_select([], [file], [])
+
+    def ready_files() -> tuple[list[Any], list[Any], list[Any]]:
+        ready_inputs = inputs if simulator.input else []
+        if not (others or writes or errors):
+            return ready_inputs, [], []
+        readable, writable, failed = real_select(others, writes, errors, 0)
+        return ready_inputs + readable, writable, failed
+
+    scheduler.wait(lambda: any(ready_files()), timeout)
+    return ready_files()
+
+
+class Poll:
+    """Replaces `select.poll`."""
+
+    def __init__(self) -> None:
+        self.masks: dict[int, int] = {}
+
+    def register(self, file: Any, mask: int = select.POLLIN | select.POLLOUT) -> None:
+        self.masks[descriptor(file)] = mask
+
+    modify = register
+
+    def unregister(self, file: Any) -> None:
+        del self.masks[descriptor(file)]
+
+    def poll(self, ms: float | None = None) -> list[tuple[int, int]]:
+        reads = [file for file, mask in self.masks.items() if mask & select.POLLIN]
+        writes = [file for file, mask in self.masks.items() if mask & select.POLLOUT]
+        seconds = None if ms is None or ms < 0 else ms / 1000
+        readable, writable, _ = select_files(reads, writes, [], seconds)
+        events = dict.fromkeys(readable, select.POLLIN)
+        for file in writable:
+            events[file] = events.get(file, 0) | select.POLLOUT
+        return list(events.items())
+
+
+def replace_selectors() -> None:
+    replace(select, select=select_files, poll=Poll)
+    # The event loop of asyncio and `ThreadPool` wait here.
+    selector = selectors.SelectSelector
+    replace(selector, _select=staticmethod(select_files))
+    replace(selectors, DefaultSelector=selector, PollSelector=selector, EpollSelector=selector)
+
+
+def read_input(count: int) -> bytes:
+    """Replaces the system call that reads stdin."""
+    if not simulator.input:
+        scheduler.wait(lambda: bool(simulator.input), None if os.get_blocking(0) else 0)
+    if not simulator.input:
+        raise BlockingIOError(errno.EAGAIN, os.strerror(errno.EAGAIN))
+    chunk = bytes(simulator.input[:count])
+    del simulator.input[:count]
+    return chunk
+
+
+class Input(io.RawIOBase):
+    """Replaces the file beneath `sys.stdin`."""
+
+    name = "<stdin>"
+    mode = "rb"
+
+    def fileno(self) -> int:
+        return 0
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int | None:
+        try:
+            chunk = read_input(len(buffer))
+        except BlockingIOError:
+            return None
+        buffer[: len(chunk)] = chunk
+        return len(chunk)
+
+
 def replace_input() -> None:
     real_read = os.read
     real_open = open
 
-    def select_files(reads: Any, writes: Any, errors: Any, timeout: float | None = None) -> object:
-        scheduler.wait(lambda: any(real_select(reads, writes, errors, 0)), timeout)
-        return real_select(reads, writes, errors, 0)
-
     def read(file: int, count: int) -> bytes:
-        if file == 0 and os.get_blocking(0):
-            select_files([0], [], [])
-        return real_read(file, count)
+        return read_input(count) if file == 0 else real_read(file, count)
 
-    class Input(io.FileIO):
-        def readinto(self, buffer: Any) -> int:
-            if os.get_blocking(0):
-                select_files([0], [], [])
-            return super().readinto(buffer)
-
-    def open_file(file: Any, mode: str = "r", *args: Any, **options: Any) -> Any:
+    def open_file(
+        file: Any, mode: str = "r", buffering: int = -1, *args: Any, **options: Any
+    ) -> Any:
         if file not in (0, "/dev/stdin"):
-            return real_open(file, mode, *args, **options)
-        reader = io.BufferedReader(Input(0, closefd=False))
+            return real_open(file, mode, buffering, *args, **options)
+        if buffering == 0:
+            return Input()
+        reader = io.BufferedReader(Input())
         return reader if "b" in mode else io.TextIOWrapper(reader, encoding="utf-8")
 
     replace(builtins, open=open_file)
     replace(os, read=read, fdopen=open_file)
-    replace(select, select=select_files)
-    # The event loop of asyncio waits here.
-    replace(selectors.SelectSelector, _select=staticmethod(select_files))
-    replace(selectors, DefaultSelector=selectors.SelectSelector)
-    sys.stdin = open_file(0)
+    replace(io, open=Builtin(open_file))
+    stdin = open_file(0)
+    replace(sys, stdin=stdin, __stdin__=stdin)
 
 
 def replace_time(seed: int) -> None:
     # Servers that seed a generator with the time must get different numbers.
     start = EPOCH + seed % MILLISECOND
-    reading = 0
-
-    def read_clock() -> int:
-        """Never repeats a value: programs make ids from the time, or loop until it changes."""
-        nonlocal reading
-        now = scheduler.read_time()
-        reading = max(reading + MICROSECOND, now)
-        return reading
+    read_clock = scheduler.read_clock
 
     def sleep(seconds: float) -> None:
+        if seconds < 0:
+            raise ValueError("sleep length must be non-negative")
         scheduler.wait(lambda: False, seconds)
 
     class DateTime(datetime.datetime):
@@ -251,13 +248,32 @@ def replace_time(seed: int) -> None:
             return cls.now(datetime.timezone.utc).replace(tzinfo=None)
 
     replace(time, time_ns=lambda: start + read_clock(), time=lambda: time.time_ns() / SECOND)
-    replace(time, monotonic_ns=read_clock, monotonic=lambda: scheduler.read_time() / SECOND)
+    replace(time, monotonic_ns=read_clock, monotonic=lambda: read_clock() / SECOND)
     replace(time, perf_counter_ns=time.monotonic_ns, perf_counter=time.monotonic, sleep=sleep)
     replace(threading, _time=time.monotonic)
     replace(queue, time=time.monotonic)
+    replace(signal, pause=lambda: scheduler.wait(lambda: False))
     # `pickle` finds a class by its name.
     replace(DateTime, __module__="datetime", __name__="datetime", __qualname__="datetime")
     replace(datetime, datetime=DateTime)
+
+
+def replace_calendar() -> None:
+    """Replaces the functions of `time` whose argument is the present by default."""
+    real_strftime = time.strftime
+
+    def with_default(convert: Callable[[Any], object], present: Callable[[], object]) -> object:
+        def call(moment: object = None) -> object:
+            return convert(present() if moment is None else moment)
+
+        return Builtin(call)
+
+    def strftime(pattern: str, moment: time.struct_time | None = None) -> str:
+        return real_strftime(pattern, moment or time.localtime())
+
+    for name in "ctime", "gmtime", "localtime":
+        setattr(time, name, with_default(getattr(time, name), time.time))
+    replace(time, asctime=with_default(time.asctime, time.localtime), strftime=strftime)
 
 
 def replace_random(seed: int) -> None:
@@ -273,15 +289,52 @@ def replace_random(seed: int) -> None:
     random.seed()
 
 
-# A child process does not get the input of the simulator, so it must not inherit the variable.
-if os.environ.pop("PARTITURA_PRELUDE", None):
-    if sys.version_info < (3, 9):
-        sys.exit("Error: `--clock virtual` needs Python 3.9 or later")
+def watch_children() -> None:
+    real_start: Callable[..., None] = subprocess.Popen.__init__
+
+    def start(child: subprocess.Popen[bytes], *args: object, **options: object) -> None:
+        real_start(child, *args, **options)
+        if child.stdin:
+            simulator.refuse("writes to a child process through a pipe")
+        simulator.children.append(child)
+
+    replace(subprocess.Popen, __init__=start)
+    # A child runs in real time, so the wait for its end keeps the real `sleep`.
+    replace(subprocess, time=SimpleNamespace(**vars(time)))
+
+
+def refuse_real_waits() -> None:
+    def refusal(cause: str) -> Callable[..., None]:
+        return lambda *_args, **_options: simulator.refuse(cause)
+
+    def find_spec(module: str, *_args: object) -> None:
+        # Each way to start a process has such a module, which is imported at its first use.
+        if module.startswith("multiprocessing.popen_"):
+            simulator.refuse("starts processes with `multiprocessing`")
+
+    sys.meta_path.insert(0, SimpleNamespace(find_spec=find_spec))
+    replace(os, fork=refusal("starts processes with `os.fork`"))
+    replace(select, epoll=refusal("waits with `select.epoll`"))
+    replace(signal, alarm=refusal("sets a timer with `signal.alarm`"))
+    replace(signal, setitimer=refusal("sets a timer with `signal.setitimer`"))
+    replace(_thread, start_new_thread=refusal("starts threads with `_thread`"))
+
+
+# A child process with other pipes does not talk to Partitura, and runs without the prelude.
+pipes = identify_pipes()
+if os.environ.get("PARTITURA_PRELUDE") in ("1", pipes, f"taken {pipes}"):
     simulator = Simulator()
-    scheduler = Scheduler()
+    scheduler = Scheduler(simulator)
+    if sys.version_info < (3, 9):
+        simulator.refuse("runs on a Python older than 3.9")
+    if simulator.has_begun:
+        simulator.refuse("passes its stdin to another program after it has waited")
+    os.environ["PARTITURA_PRELUDE"] = pipes
+    watch_children()
+    refuse_real_waits()
     replace_random(int(os.environ["PARTITURA_SEED"]))
     replace_time(int(os.environ["PARTITURA_SEED"]))
+    replace_calendar()
     replace_threads()
+    replace_selectors()
     replace_input()
-    # The program must not start before the time is known.
-    simulator.advance(math.inf)

@@ -43,6 +43,10 @@ const COMMANDS: &[(&str, i32, &str)] = &[
     ("man pages", 0, "pages"),
     #[cfg(unix)]
     ("node --bin echo.sh -w echo --nodes 1 --duration 1s --convergence 1s", 0, "echo"),
+    #[cfg(unix)]
+    ("assignment own", 0, "raft.py"),
+    #[cfg(unix)]
+    ("grade own --stage 1 --seeds 1", 1, "election-liveness"),
 ];
 
 /// The inputs of the commands: their names, and their paths in this package.

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use sim_engine::{EventKind, NodeId, NodeView, Operation, TraceEvent};
+use sim_engine::{EventKind, Meaning, NodeId, NodeView, Operation, TraceEvent};
 
 use super::claim::Claim;
 use super::index::{Index, is_loss, receiver};
@@ -21,12 +21,38 @@ pub(super) fn runs_in(report: &Report) -> bool {
     report.outcome.invariants.iter().any(|result| INVARIANTS.contains(&result.name))
 }
 
+/// The lines that a program has written to stderr in a step.
+pub(super) fn logged<'t>(index: &Index<'t>, step: &TraceEvent) -> Vec<&'t str> {
+    let lines = index.trace.meanings(step).iter().filter_map(|meaning| match meaning {
+        Meaning::Logs(line) => Some(line.as_str()),
+        _ => None,
+    });
+    lines.collect()
+}
+
+/// True for a step of a client of users' code. The first line of its row has all its values.
+pub(super) fn is_of_client(index: &Index<'_>, step: &TraceEvent) -> bool {
+    index.is_own_code && step.node.is_some_and(|node| index.is_client(node))
+}
+
 /// The lost messages that follow from the update of a claim, one for each server that none of its
 /// other messages has reached.
 pub(super) fn losses<'t>(index: &Index<'t>, claim: &Claim<'t>) -> Vec<&'t TraceEvent> {
     let calls = claim.sides.iter().filter_map(|side| index.operation(side.event));
     let updates = calls.filter(|call| !matches!(call.operation, Operation::Read { .. }));
-    let mut steps: VecDeque<&TraceEvent> = updates.map(|call| call.invoked).take(1).collect();
+    let Some(update) = updates.map(|call| call.invoked).next() else { return Vec::new() };
+    let direct = losses_after(index, update, false);
+    if direct.is_empty() { losses_after(index, update, true) } else { direct }
+}
+
+/// Follows the messages of a step. `with_timers` also follows those of the next timer of each
+/// server that they reach, which can send the update in a batch.
+fn losses_after<'t>(
+    index: &Index<'t>,
+    update: &'t TraceEvent,
+    with_timers: bool,
+) -> Vec<&'t TraceEvent> {
+    let mut steps = VecDeque::from([update]);
     let mut reached = BTreeSet::new();
     let mut lost = Vec::new();
     for _ in 0..FOLLOWED_MAX {
@@ -37,13 +63,28 @@ pub(super) fn losses<'t>(index: &Index<'t>, claim: &Claim<'t>) -> Vec<&'t TraceE
             if is_loss(end) {
                 lost.push((to, sent));
             } else {
-                reached.insert(to);
+                if reached.insert(to) && with_timers {
+                    steps.extend(next_sending_timer(index, end));
+                }
                 steps.push_back(end);
             }
         }
     }
+    // The timer of another server need not pass the update on.
+    if with_timers {
+        reached.clear();
+    }
     lost.retain(|(to, _)| reached.insert(*to));
     lost.into_iter().map(|(_, sent)| sent).take(LOSSES_MAX).collect()
+}
+
+/// The first timer of the same node after a step that sends a message.
+fn next_sending_timer<'t>(index: &Index<'t>, step: &TraceEvent) -> Option<&'t TraceEvent> {
+    index.after(step.id).find(|later| {
+        later.node == step.node
+            && matches!(later.what, EventKind::TimerFired { .. })
+            && index.effects(later).any(|effect| receiver(effect).is_some())
+    })
 }
 
 /// The last change of each exposed value that a violation is about, the latest first. The nodes

@@ -8,7 +8,7 @@ use sim_engine::{
 use super::index::{Index, is_input, is_loss, receiver};
 use super::phrases::{first_shown, label, with_values};
 use super::select::Selection;
-use super::{contents, faults};
+use super::{contents, faults, own_code};
 use crate::lang::{self, fragment, translate, translate_if_known};
 use crate::sort::Sort;
 use crate::story::faults as story_faults;
@@ -240,7 +240,13 @@ fn step<'t>(index: &Index<'t>, step: &'t TraceEvent, is_liveness: bool) -> Row {
         lost: lost.filter_map(receiver).collect(),
         ..Row::new(step, clauses)
     };
-    let fields = sent.and_then(|sent| index.trace.fields(sent.id));
+    // A program's own words say more than the fields, which the label has in part.
+    let logged = own_code::logged(index, step);
+    for line in &logged {
+        row.note_values(Tone::Values, &[format!("stderr: {line}")]);
+    }
+    let has_fields = logged.is_empty() && !own_code::is_of_client(index, step);
+    let fields = sent.filter(|_| has_fields).and_then(|sent| index.trace.fields(sent.id));
     let fields = fields.and_then(|debug| contents::of(debug, &index.trace.node_list));
     row.note_values(Tone::Values, fields.map(|text| shortened(&text, CONTENTS_MAX)).as_slice());
     describe(index, step, is_liveness, &mut row);
@@ -321,7 +327,7 @@ fn describe<'t>(index: &Index<'t>, step: &'t TraceEvent, is_liveness: bool, row:
     for sentence in caption.into_iter().chain(blocked) {
         row.note(Tone::Caption, one_line(&sentence));
     }
-    facts.retain(|(_, fact)| !fact.details.is_empty());
+    facts.retain(|(_, fact)| !fact.details.is_empty() && !own_code::is_of_client(index, step));
     facts.order_by(|(_, fact)| std::cmp::Reverse(fact.details.len()));
     facts.truncate(FACTS_MAX);
     facts.order_by(|(event, _)| event.id);

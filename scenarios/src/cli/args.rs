@@ -69,6 +69,12 @@ pub(super) enum Command {
     Lab(LabArguments),
     /// Write the course, or your selection of lessons, as a website
     Gallery(GalleryArguments),
+    /// Write a folder in which you program your own Raft, in Python or Go
+    #[cfg(unix)]
+    Assignment(super::commands::assignment::AssignmentArguments),
+    /// Grade such a folder, stage by stage
+    #[cfg(unix)]
+    Grade(super::commands::grade::GradeArguments),
     /// Test a program in any language, by Maelstrom's protocol
     #[cfg(unix)]
     Node(Box<super::commands::node::NodeArguments>),

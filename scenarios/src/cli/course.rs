@@ -20,6 +20,13 @@ pub(super) const BASICS: Chapter = Chapter {
     subject: "what can go wrong in a distributed system, and how to read a figure",
 };
 
+/// The chapter after the main way through the course. It has no lessons either.
+pub(super) const ASSIGNMENT: Chapter = Chapter {
+    name: "assignment",
+    title: "Write your own Raft",
+    subject: "an assignment in four stages, in Python or Go",
+};
+
 /// The text of a file in `docs/course/`.
 pub(super) fn course_file(path: &str) -> Option<&'static str> {
     COURSE.iter().find(|(own, _)| *own == path).map(|(_, text)| *text)
@@ -138,6 +145,8 @@ mod tests {
         };
         let mut chapters = vec![BASICS];
         chapters.extend(CHAPTERS);
+        let appendix = chapters.partition_point(|chapter| !is_in_appendix(chapter.name));
+        chapters.insert(appendix, ASSIGNMENT);
         let rows: String = (0..).zip(&chapters).map(row).collect();
         check_ending("README", "|---|---|---|\n", &rows);
         for (chapter, next) in chapters.iter().zip(&chapters[1..]) {

@@ -7,7 +7,10 @@ use clap::{Arg, ArgAction, Command};
 use super::program::fill_name;
 
 const GROUPS: [(&str, &[&str]); 5] = [
-    ("Learn and teach", &["run", "list", "show", "explain", "lab", "gallery"]),
+    (
+        "Learn and teach",
+        &["run", "list", "show", "explain", "lab", "gallery", "assignment", "grade"],
+    ),
     ("Write scenarios", &["new", "schema", "upgrade", "untranslated"]),
     ("Find bugs", &["test", "sweep", "explore", "merge", "shrink", "replay", "why", "mutants"]),
     ("Check real systems", &["audit", "node", "check-history", "conform"]),

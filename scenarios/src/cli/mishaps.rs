@@ -26,6 +26,12 @@ impl Mishaps {
         self.notes += lines;
     }
 
+    /// Drops the notes so far, for a command that has its own words for them.
+    #[cfg(unix)]
+    pub(super) fn clear_notes(&mut self) {
+        self.notes.clear();
+    }
+
     /// The answer with the notes and errors. An error replaces its exit code unless it has failed.
     pub(super) fn report(mut self, mut answer: Answer) -> Answer {
         answer.notes += &self.notes;

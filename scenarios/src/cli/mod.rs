@@ -94,9 +94,7 @@ pub fn main_with<A: Into<OsString> + Clone>(
     };
     let result = progress::during(|| answer(arguments));
     #[cfg(unix)]
-    let result = crate::external::take_start_failure().map_or(result, |why| {
-        Err(Problem::new(why).hint("build it for this system, and try it in a shell".to_owned()))
-    });
+    let result = crate::external::take_start_failure().map_or(result, Err);
     let mut answer = match result {
         Ok(answer) => answer,
         Err(problem) => {
@@ -165,7 +163,9 @@ fn unexpected_word(first: Option<&str>, error: &clap::Error) -> Option<clap::Err
     }
     let meant = nearest(first, known.iter().map(String::as_str));
     let text = match (meant, error.get(ContextKind::InvalidSubcommand)) {
-        _ if first == "node" => "`node` requires Linux or macOS; on Windows, use WSL\n".to_owned(),
+        _ if first == "node" || first == "assignment" || first == "grade" => {
+            "this command requires Linux or macOS; on Windows, use WSL\n".to_owned()
+        }
         (Some(meant), _) if catalog::find(first).is_none() => {
             format!("unknown command `{first}`\nhint: did you mean `{meant}`?\n")
         }
@@ -209,6 +209,10 @@ fn answer(arguments: Arguments) -> Result<Answer, Problem> {
         Some(Command::Untranslated(texts)) => commands::untranslated::answer(&texts),
         #[cfg(unix)]
         Some(Command::Node(node)) => commands::node::answer(&node),
+        #[cfg(unix)]
+        Some(Command::Assignment(assignment)) => commands::assignment::answer(&assignment),
+        #[cfg(unix)]
+        Some(Command::Grade(grade)) => commands::grade::answer(&grade),
         Some(Command::Test(test)) => commands::test::answer(&test),
         Some(Command::Sweep(sweep)) => commands::sweep::answer(&sweep),
         Some(Command::Merge(merge)) => commands::merge::answer(&merge),

@@ -11,7 +11,7 @@ use partitura::run::{LAG_MS, UNSERVED_CHECKS};
 use sim_engine::{Action, Duration, Instant, NodeId, Outcome, Simulation, Spec, Trace, Trigger};
 
 use super::client::Client;
-use super::config::servers;
+use super::config::{Clock, servers};
 use super::node::{Proxy, Session, SharedSession, Timer};
 use super::pace::LAG_MAX;
 use super::{invariants, record, results};
@@ -61,7 +61,7 @@ pub(crate) fn drive(
         if is_paced && now.nanos().is_multiple_of(EXAMINATION_INTERVAL.as_nanos()) {
             reexamine(&mut session);
         }
-        let is_polled = is_paced || lag >= WALL_SLICE;
+        let is_polled = clock != Clock::Virtual && (is_paced || lag >= WALL_SLICE);
         let active = if is_polled {
             poll(&mut session, is_paced.then(|| due + LAG_MAX / 2))
         } else {
@@ -83,7 +83,7 @@ pub(crate) fn drive(
     let (mut outcome, mut trace) = simulation.finish();
     outcome.invariants.retain(|result| unused.iter().all(|info| info.name != result.name));
     let mut session = shared.lock();
-    let results = results::text(&session, &outcome.history, clock);
+    let results = results::text(&session, &outcome.history, &trace, clock);
     record::correct(&session, &mut outcome, &mut trace);
     if session.tally.unserved_checks > 0 {
         outcome.measurements.counts.insert(UNSERVED_CHECKS, session.tally.unserved_checks);

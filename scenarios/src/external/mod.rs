@@ -6,8 +6,10 @@
 //!
 //! This is the one impure protocol; only the command line may start its programs. `server.rs`
 //! writes one message to a process, and routes the answers once `process/threads.rs` finds all its
-//! threads asleep. A watchdog process kills what is left when its pipe closes.
+//! threads asleep. On the virtual clock, the prelude says when a step ends (`process/steps.rs`).
+//! A watchdog process kills what is left when its pipe closes.
 
+mod alarm;
 mod build;
 mod call;
 mod client;
@@ -26,6 +28,7 @@ mod record;
 mod results;
 mod server;
 mod services;
+mod state;
 mod storm;
 mod topology;
 mod transit;

@@ -9,8 +9,9 @@ use sim_engine::{
 };
 
 use super::client::Client;
-use super::config::{Clock, Config, Role};
-use super::facts::Fact;
+use super::config::{Clock, Config, Role, Workload};
+use super::facts::{self, Fact};
+use super::invariants::raft::{Checker, Report};
 use super::keys::Keys;
 use super::message::{Message, excerpt};
 use super::pace::Pace;
@@ -18,6 +19,7 @@ use super::process::Launcher;
 use super::results::Tally;
 use super::server::Server;
 use super::services::Services;
+use super::state::State;
 
 /// The fields that every reply may have.
 const USUAL_FIELDS: [&str; 3] = ["type", "msg_id", "in_reply_to"];
@@ -38,6 +40,8 @@ pub(crate) enum Timer {
     Init,
     /// The latency of a message is over.
     Transit(u64),
+    /// On the virtual clock, a timer of the program is due.
+    Program,
 }
 
 /// The state of a run.
@@ -60,6 +64,7 @@ pub(super) struct Session {
     pub(super) is_ready: bool,
     pub(super) pace: Pace,
     pub(super) tally: Tally,
+    pub(super) raft: Checker,
     keys: Keys,
     delivered: BTreeSet<u64>,
 }
@@ -79,6 +84,8 @@ pub(super) struct Step<'s, 'c> {
     pub(super) cx: &'s mut StepContext<'c, Proxy>,
     pub(super) out: &'s mut Effects<Proxy>,
     pub(super) tally: &'s mut Tally,
+    /// The messages with which the program reports its state in this step.
+    pub(super) reports: Vec<Message>,
     /// All servers have been initialized.
     pub(super) is_ready: bool,
 }
@@ -127,12 +134,14 @@ impl Session {
 
     /// Sends `init` to all new processes at the same time, once they have started. Otherwise the
     /// timeouts of the first ones would run while the others start.
-    fn greet(&mut self) {
+    fn greet(&mut self, clock: Clock) {
         if self.servers.values().all(|server| server.is_greeted) {
             return;
         }
         for server in self.servers.values_mut().filter(|server| !server.is_greeted) {
-            server.process.await_start();
+            if clock != Clock::Virtual {
+                server.process.await_start();
+            }
         }
         self.servers.values_mut().for_each(Server::greet);
         self.pace.resume();
@@ -145,7 +154,7 @@ impl Session {
             self.servers.insert(id, Server::start(step, &mut self.launcher)?);
             return Ok(());
         }
-        self.greet();
+        self.greet(step.cx.config().clock);
         self.measure_lag(step.cx.config().clock);
         let is_restart = self.is_ready && event == Event::Timer(Timer::Init);
         let Some(server) = self.servers.get_mut(&id) else { return Ok(()) };
@@ -222,7 +231,40 @@ impl ClientCommand for Command {
 
 /// Stands for a node of the session in the engine.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Proxy(Role);
+pub(crate) struct Proxy {
+    role: Role,
+    /// What its process has last reported.
+    state: Option<State>,
+}
+
+impl Proxy {
+    /// Adopts the states that the program has reported in a step, and passes them to their checker.
+    fn adopt(&mut self, step: &mut Step<'_, '_>, checker: &mut Checker) -> Result<(), String> {
+        let server = step.cx.id();
+        for message in std::mem::take(&mut step.reports) {
+            let is_first = self.state.is_none();
+            let old = self.state.clone().unwrap_or_default();
+            let state = State::parse(&message.body, &old.log, step.cx.node_list())
+                .map_err(|why| format!("reported a malformed state: {why}"))?;
+            if !is_first && state == old {
+                continue;
+            }
+
+            if !is_first {
+                for fact in facts::between(server, &old, &state) {
+                    step.out.emit(fact);
+                }
+            }
+            self.state = Some(state.clone());
+            if step.cx.config().workload == Workload::LinKv {
+                checker.unchecked.push(Report { server, state, is_first });
+            } else {
+                step.warn("reported states are checked only with the workload `lin-kv`".to_owned());
+            }
+        }
+        Ok(())
+    }
+}
 
 impl Node for Proxy {
     type Config = Config;
@@ -236,7 +278,7 @@ impl Node for Proxy {
     type Fact = Fact;
 
     fn boot(cx: &StepContext<'_, Self>, (): &()) -> Self {
-        Self(cx.node_spec().role)
+        Self { role: cx.node_spec().role, state: None }
     }
 
     fn step(
@@ -251,7 +293,9 @@ impl Node for Proxy {
         }
         let mut tally = std::mem::take(&mut session.tally);
         let is_ready = session.is_ready;
-        let result = session.step(&mut Step { cx, out, tally: &mut tally, is_ready }, event);
+        let mut step = Step { cx, out, tally: &mut tally, reports: Vec::new(), is_ready };
+        let result = session.step(&mut step, event);
+        let result = result.and_then(|()| self.adopt(&mut step, &mut session.raft));
         session.tally = tally;
         let Err(what) = result else { return };
         session.has_failed = true;
@@ -263,11 +307,14 @@ impl Node for Proxy {
     }
 
     fn standing(&self) -> Standing {
-        let class = if self.0.is_client() { RoleClass::Client } else { RoleClass::Follower };
-        Standing { role: self.0.kind(), class, leads: false, epoch: 0 }
+        if let Some(state) = &self.state {
+            return state.standing();
+        }
+        let class = if self.role.is_client() { RoleClass::Client } else { RoleClass::Follower };
+        Standing { role: self.role.kind(), class, leads: false, epoch: 0 }
     }
 
     fn view(&self) -> NodeView {
-        NodeView::default()
+        self.state.as_ref().map(State::view).unwrap_or_default()
     }
 }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Ending, EventKind, OpId, Outcome, Trace};
+use sim_engine::{Ending, EventKind, OpId, Outcome, Protocol, Trace};
 
 use super::node::Session;
 
@@ -26,6 +26,9 @@ pub(super) fn correct(session: &Session, outcome: &mut Outcome, trace: &mut Trac
         }
     }
     remove_unsent(outcome, trace);
+    if session.raft.has_reports() {
+        trace.lexicon = protocols::raft::Raft::LEXICON;
+    }
     outcome.measurements.unavailable = outcome.longest_outage(trace, &[]);
 }
 

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use partitura::run::Prepared;
-use sim_engine::{Duration, Ending, History, Instant, OperationRecord, Reply};
+use sim_engine::{Duration, Ending, History, Instant, NodeId, OperationRecord, Reply, Trace};
 
-use super::call::Call;
+use super::call::{Call, REFUSALS};
 use super::config::Clock;
 use super::node::Session;
 use super::storm::Cascades;
@@ -47,7 +47,7 @@ pub(crate) fn results(prepared: &Prepared) -> String {
 }
 
 /// Returns the results of a run as text.
-pub(super) fn text(session: &Session, history: &History, clock: Clock) -> String {
+pub(super) fn text(session: &Session, history: &History, trace: &Trace, clock: Clock) -> String {
     let Tally { operations, client_messages, server_messages, dropped, .. } = session.tally;
     let mut text = String::new();
     if operations > 0 {
@@ -75,6 +75,12 @@ pub(super) fn text(session: &Session, history: &History, clock: Clock) -> String
         let _infallible =
             writeln!(text, "note: {dropped} requests were not sent: their clients were still busy");
     }
+    let unserved: Vec<&str> =
+        unserved(history).iter().map(|id| trace.node_list.name(*id)).collect();
+    if !unserved.is_empty() {
+        let names = unserved.join(", ");
+        let _infallible = writeln!(text, "warning: these clients were never served: {names}");
+    }
     for warning in &session.tally.warnings {
         let _infallible = writeln!(text, "warning: {warning}");
     }
@@ -92,6 +98,22 @@ pub(super) fn text(session: &Session, history: &History, clock: Clock) -> String
                  Python and Node.js run faster and repeat\n";
     }
     text
+}
+
+/// The clients whose requests have all ended without an answer. A failed comparison is an answer.
+fn unserved(history: &History) -> Vec<NodeId> {
+    let mut refused = BTreeSet::new();
+    let mut served = BTreeSet::new();
+    for record in &history.operations {
+        let Some(end) = &record.ended else { continue };
+        match end.ending {
+            Ending::Failed(why) | Ending::Unknown(why) if !REFUSALS.contains(&why) => {
+                refused.insert(record.client)
+            }
+            _ => served.insert(record.client),
+        };
+    }
+    refused.difference(&served).copied().collect()
 }
 
 /// What the reads of a set show of one element.

@@ -3,14 +3,16 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use serde_json::json;
-use sim_engine::{Duration, Event, Instant};
+use sim_engine::{Duration, Event, Instant, Meaning};
 
+use super::alarm::Alarm;
 use super::config::{Clock, Workload, servers};
 use super::facts::Fact;
 use super::message::{Message, error, excerpt};
 use super::node::{Proxy, Step, Timer};
-use super::process::{Launcher, Process};
+use super::process::{Launcher, Process, Stall, note_unsupported};
 use super::services::{SERVICES, Services};
+use super::state::SIM_STATE;
 use super::storm::Lineage;
 use super::transit::Transit;
 
@@ -24,6 +26,9 @@ const DELAY_MAX: Duration = Duration::millis(3);
 const RETURNED_ERRORS_MAX: u64 = 20;
 /// The longest sleep, about a month.
 const SLEEP_MS_MAX: u64 = 1 << 31;
+
+/// The lines of stderr that the row of a step shows.
+const LOGGED_LINES_MAX: usize = 3;
 
 /// One incarnation of a server.
 #[derive(Debug)]
@@ -40,6 +45,7 @@ pub(super) struct Server {
     delivered: u64,
     /// With the virtual clock, the time that each input tells the prelude.
     now: Option<Instant>,
+    alarm: Alarm,
     /// The sender of the message that the program is answering, if that is an error.
     complainant: Option<String>,
     /// The lineage of the message that the program is answering.
@@ -61,7 +67,7 @@ impl Server {
         let config = step.cx.config();
         let nodes = step.cx.node_list();
         let name = step.name();
-        let process = launcher.start(config, name, step.cx.choose(1 << 31));
+        let process = launcher.start(config, name, step.cx.choose(1 << 31), step.cx.monotonic());
         let names: Vec<&str> = servers(nodes).into_iter().map(|id| nodes.name(id)).collect();
         let init = json!({ "type": "init", "msg_id": 1, "node_id": name, "node_ids": names });
         let topology = (config.workload == Workload::Broadcast).then(|| {
@@ -83,6 +89,7 @@ impl Server {
             transit: Transit::default(),
             delivered: 0,
             now: virtual_time(step),
+            alarm: Alarm::default(),
             complainant: None,
             cause: None,
             returned_errors: 0,
@@ -160,6 +167,11 @@ impl Server {
                 }
                 inputs.extend(self.collect(step, services)?);
             }
+            Event::Timer(Timer::Program) if self.now.is_some() => {
+                self.alarm = Alarm::default();
+                self.process.write(&format!("{{\"now\":{}}}\n", step.cx.monotonic().nanos()));
+                inputs.extend(self.collect(step, services)?);
+            }
             Event::Timer(Timer::Timeout) => return Err(self.silence(step)),
             Event::Timer(Timer::Own) => {
                 inputs.extend(self.collect(step, services)?);
@@ -180,12 +192,11 @@ impl Server {
         Ok(())
     }
 
+    /// Waits for the reply to a request of the setup. On the virtual clock, a timer limits that.
     fn await_setup(&mut self, step: &Step<'_, '_>) -> Result<(), String> {
         let limit = std::time::Duration::from_nanos(step.cx.config().init_timeout.as_nanos());
-        if self.process.await_output(limit) {
+        if self.now.is_some() || self.process.await_output(limit) {
             Ok(())
-        } else if step.cx.config().clock == Clock::Virtual && self.process.is_running() {
-            Err(endless_computation(step))
         } else {
             Err(self.silence(step))
         }
@@ -211,20 +222,42 @@ impl Server {
         )
     }
 
+    /// Waits for the end of the program's step, and returns its stdout.
+    fn output(&mut self, step: &mut Step<'_, '_>) -> Result<String, String> {
+        let is_virtual = self.now.is_some();
+        let output =
+            if is_virtual { self.process.finish_step() } else { Ok(self.process.collect()) };
+        self.alarm.follow(step, self.process.next_timer);
+
+        let log = String::from_utf8_lossy(self.process.take_recent_log());
+        for line in log.lines().filter(|line| !line.trim().is_empty()).take(LOGGED_LINES_MAX) {
+            step.out.explain(|| Meaning::Logs(excerpt(line, 150)));
+        }
+
+        match output {
+            Ok(output) => Ok(output),
+            Err(Stall::Computing) => Err(endless_computation(step)),
+            Err(Stall::Unsupported(cause)) => {
+                note_unsupported(&cause);
+                Err(cause)
+            }
+        }
+    }
+
     /// Routes the output of the process once it is idle. Returns the inputs that follow at once.
     fn collect(
         &mut self,
         step: &mut Step<'_, '_>,
         services: &mut Services,
     ) -> Result<Vec<Message>, String> {
-        let output = self.process.collect();
+        let output = self.output(step)?;
         let lines = output.lines().filter(|line| !line.trim().is_empty());
         let mut messages = lines.map(Message::parse).collect::<Result<Vec<_>, _>>()?;
         self.process.check().inspect_err(|_| self.has_ended = true)?;
-        if step.cx.config().clock == Clock::Virtual && self.process.is_busy() {
-            return Err(endless_computation(step));
-        }
-        if self.process.has_children() && !std::mem::replace(&mut self.has_forked, true) {
+        step.reports.extend(messages.extract_if(.., |message| message.dest == SIM_STATE));
+        // On the virtual clock, whether children are noticed would depend on real time.
+        let has_children = self.now.is_none() && self.process.has_children();
+        if has_children && !std::mem::replace(&mut self.has_forked, true) {
             step.out.emit(Fact::Forked);
         }
         messages.sort_by_cached_key(|message| (message.dest.clone(), message.fingerprint()));

@@ -124,7 +124,7 @@ fn a_folder_is_no_word_of_the_catalog() {
     assert_result(&folder, "test tests", 2, "the folder `tests` has no scenario file");
     assert_result(&folder, "sweep tests --seeds 1", 2, "the folder `tests` has no scenario file");
     let (code, _, notes) = folder.texts("gallery site tests");
-    assert!(code == 2 && notes.contains("`tests` is a folder"), "{notes}");
+    assert!(code == 2 && notes.contains("`tests` has no JSON file"), "{notes}");
     folder.file("raft-chaos/payments.json", &payments().to_string());
     assert_result(&folder, "sweep raft-chaos --seeds 4", 1, "read 1 scenario file");
 }

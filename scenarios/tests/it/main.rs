@@ -15,6 +15,7 @@ mod told;
 
 mod acceptance;
 mod accounts;
+mod assignment;
 mod audit;
 mod bad_input;
 mod catalog;

@@ -22,7 +22,7 @@ fn folder() -> Folder {
 }
 
 /// Only `.ci/run` requires the tools of all languages.
-fn is_installed(tool: &str) -> bool {
+pub(crate) fn is_installed(tool: &str) -> bool {
     let is_found = Command::new(tool).arg("--help").output().is_ok();
     let is_required = std::env::var_os("PARTITURA_ALL_LANGUAGES").is_some();
     assert!(is_found || !is_required, "`{tool}` is missing");
@@ -170,5 +170,80 @@ fn endless_loop_ends_the_run() {
     let words = format!("{node} --nodes 1 --no-files --bin python3 -- loop.py");
     for program in ["while True: pass", "import time\ntime.sleep(0.001)\nwhile True: pass"] {
         expect(folder().file("loop.py", program), &words, 1, "stops the virtual clock");
+    }
+}
+
+const ECHO: &str = "node --clock virtual -w echo --nodes 1 --duration 1s --rate 20 --no-files \
+                    --set config.init_timeout=120s";
+const PYTHON: &str = "python3 -- waits/echo.py";
+const NODE_JS: &str = "node -- waits/echo.cjs";
+const GO: &str = "waits/echo.go --";
+
+/// Runs an echo server of the folder `waits` in one of its styles.
+#[track_caller]
+fn expect_echo(program: &str, style: &str, code: i32, part: &str) {
+    let folder = folder();
+    let programs = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/testdata/waits");
+    std::os::unix::fs::symlink(programs, folder.0.join("waits")).unwrap();
+    expect(&folder, &format!("{ECHO} --bin {program} {style}"), code, part);
+}
+
+#[test]
+fn panic_of_go_repeats() {
+    if is_installed("go") {
+        expect_echo(GO, "panic", 1, "the failure repeats");
+    }
+}
+
+#[test]
+fn timers_fire_strictly_after_their_time() {
+    for (tool, program) in [("python3", PYTHON), ("node", NODE_JS), ("go", GO)] {
+        if is_installed(tool) {
+            expect_echo(program, "clocks", 0, "passed");
+        }
+    }
+}
+
+#[test]
+fn negative_sleep_raises_an_error() {
+    expect_echo(PYTHON, "negative", 1, "ValueError");
+}
+
+#[test]
+fn python_may_wait_in_many_ways() {
+    for style in ["inbox", "poll", "pool", "stream", "helper"] {
+        expect_echo(PYTHON, style, 0, "passed");
+    }
+}
+
+#[test]
+fn end_mark_follows_large_output_of_node_js() {
+    if is_installed("node") {
+        expect_echo(NODE_JS, "large", 0, "passed");
+    }
+}
+
+#[test]
+fn launchers_hand_over_the_clock() {
+    expect_echo(PYTHON, "launch", 0, "passed");
+    expect_echo(PYTHON, "execute", 0, "passed");
+    expect_echo("waits/wrapper.sh -- python3 waits/echo.py", "clocks", 0, "passed");
+    if is_installed("node") {
+        expect_echo(NODE_JS, "launch", 0, "passed");
+        expect_echo("waits/wrapper.sh -- node waits/echo.cjs", "clocks", 0, "passed");
+    }
+}
+
+#[test]
+fn what_the_clock_cannot_run_is_bad_input() {
+    expect_echo(PYTHON, "processes", 2, "starts processes with `multiprocessing`");
+    expect_echo(PYTHON, "launch_late", 2, "after it has waited");
+    if is_installed("node") {
+        expect_echo(NODE_JS, "launch_late", 2, "after it has waited");
+        expect_echo(NODE_JS, "direct", 2, "instead of `process.stdin`");
+        expect_echo(NODE_JS, "worker", 2, "a worker");
+    }
+    if is_installed("go") {
+        expect_echo(GO, "child", 2, "starts another process");
     }
 }

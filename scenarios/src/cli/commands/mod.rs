@@ -1,5 +1,7 @@
 //! One file a command.
 
+#[cfg(unix)]
+pub(crate) mod assignment;
 pub(crate) mod audit;
 pub(crate) mod bench;
 pub(crate) mod check_history;
@@ -7,6 +9,8 @@ pub(crate) mod conform;
 pub(crate) mod explain;
 pub(crate) mod explore;
 pub(crate) mod gallery;
+#[cfg(unix)]
+pub(crate) mod grade;
 pub(crate) mod lab;
 pub(crate) mod list;
 pub(crate) mod merge;

@@ -31,20 +31,20 @@ use reports::sweep::FailureRows;
 const LONG_RUN_OPERATIONS: u64 = 5_000;
 
 // The options that `sweep` and `test` share.
-#[derive(Clone, Copy, Debug, Args)]
+#[derive(Clone, Copy, Debug, Default, Args)]
 pub(super) struct Limits {
     /// Number of threads [default: number of CPUs]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
     pub(super) jobs: Option<u16>,
     /// Run only part I of N parts; `merge` combines their summaries
     #[arg(long, value_name = "I/N")]
-    shard: Option<Shard>,
+    pub(super) shard: Option<Shard>,
     /// Time limit, such as 60s or 5m; seeds that are left make the result undecided
     #[arg(long, value_name = "TIME", value_parser = budget)]
     pub(super) budget: Option<Duration>,
     /// Time limit of one seed; a seed that exceeds it fails and ends its sweep
     #[arg(long, value_name = "TIME", value_parser = budget)]
-    timeout: Option<Duration>,
+    pub(super) timeout: Option<Duration>,
 }
 
 /// The sweeps of one command.

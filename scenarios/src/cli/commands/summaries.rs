@@ -367,7 +367,7 @@ pub(super) fn chart_name(summaries: &[SweepSummary], index: usize, part: &str) -
     format!("{}-{}{several}{part}.svg", summaries[index].scenario, summaries[index].system)
 }
 
-fn code(summaries: &[SweepSummary], allows_unfinished: bool) -> u8 {
+pub(super) fn code(summaries: &[SweepSummary], allows_unfinished: bool) -> u8 {
     if summaries.iter().any(|summary| summary.panicked.is_some()) {
         return OUR_BUG;
     }

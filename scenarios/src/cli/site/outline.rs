@@ -11,7 +11,8 @@ use reports::program::PROGRAM;
 use reports::sort::Sort;
 
 use super::source;
-use crate::cli::course::{BASICS, Purpose, course_file, is_in_appendix};
+use crate::cli::chapters::Chapter;
+use crate::cli::course::{ASSIGNMENT, BASICS, Purpose, course_file, is_in_appendix};
 use crate::cli::index::{self, Indexed};
 use crate::cli::{folder, input};
 use crate::scenario::Scenario;
@@ -58,6 +59,17 @@ pub(super) struct Page {
     pub(super) is_untranslated: bool,
 }
 
+impl Part {
+    fn without_lessons(Chapter { name, title, .. }: &Chapter) -> Self {
+        Self {
+            name: (*name).to_owned(),
+            title: translate(title).into_owned(),
+            page: chapter(name),
+            scenarios: Vec::new(),
+        }
+    }
+}
+
 impl Outline {
     /// Files, or several names, are a selection in their order. Other words are searched for.
     pub(in crate::cli) fn of(words: &[String], family: Option<&str>) -> Result<Self, Problem> {
@@ -93,13 +105,9 @@ impl Outline {
             outline.has_glossary = true;
         }
         // Only the whole course has the lessons that its first chapter shows.
-        if words.is_empty() && family.is_none() {
-            outline.parts.push(Part {
-                name: BASICS.name.to_owned(),
-                title: translate(BASICS.title).into_owned(),
-                page: chapter(BASICS.name),
-                scenarios: Vec::new(),
-            });
+        let is_whole = words.is_empty() && family.is_none();
+        if is_whole {
+            outline.parts.push(Part::without_lessons(&BASICS));
         }
         if matching.is_empty() {
             let what = "only test cases match, and the gallery draws lessons";
@@ -112,7 +120,7 @@ impl Outline {
             // The text of a chapter is about all its lessons.
             let page = if words.is_empty() { chapter(purpose.name()) } else { None };
             let mut title = translate(purpose.title()).into_owned();
-            if words.is_empty() && family.is_none() && is_in_appendix(purpose.name()) {
+            if is_whole && is_in_appendix(purpose.name()) {
                 title = format!("{} · {title}", translate("Appendix"));
             }
             let mut part =
@@ -127,6 +135,10 @@ impl Outline {
                 }
             }
             outline.parts.push(part);
+        }
+        if is_whole {
+            let appendix = outline.parts.partition_point(|part| !is_in_appendix(&part.name));
+            outline.parts.insert(appendix, Part::without_lessons(&ASSIGNMENT));
         }
         Ok(outline)
     }

@@ -1,8 +1,9 @@
-//! What the protocol and the workloads guarantee. Except for the protocol itself, all is judged by
-//! the client history at the end of a run.
+//! What the protocol and the workloads guarantee. Except for the protocol itself and the reported
+//! states of Raft, all is judged by the client history at the end of a run.
 
 mod liveness;
 mod observed;
+pub(super) mod raft;
 mod safety;
 mod success;
 
@@ -67,7 +68,21 @@ const AVAILABILITY: InvariantInfo = kit::liveness(
     "the share `availability` of all requests succeeds, even under faults",
 );
 
-pub(super) const ALL: &[InvariantInfo] = &[
+/// All invariants. The rules of Raft come last.
+pub(super) const ALL: &[InvariantInfo] = &{
+    let mut all = [NodeProtocol::INFO; BEFORE_RULES.len() + raft::RULES.len()];
+    let mut position = 0;
+    while position < all.len() {
+        all[position] = match position.checked_sub(BEFORE_RULES.len()) {
+            Some(rule) => raft::RULES[rule].info,
+            None => BEFORE_RULES[position],
+        };
+        position += 1;
+    }
+    all
+};
+
+const BEFORE_RULES: &[InvariantInfo] = &[
     NodeProtocol::INFO,
     ECHO,
     UNIQUE_IDS,
@@ -79,6 +94,8 @@ pub(super) const ALL: &[InvariantInfo] = &[
     PROGRESS,
     EACH_TYPE,
     AVAILABILITY,
+    raft::ELECTION_LIVENESS,
+    raft::FOLLOWERS_CATCH_UP,
 ];
 
 /// Returns the invariants that apply to the history of a workload.
@@ -98,6 +115,7 @@ fn applies(info: &InvariantInfo, config: &Config) -> bool {
     of_workload(config.workload).contains(info)
         || *info == EACH_TYPE && config.requests_until.is_some()
         || *info == AVAILABILITY && config.availability.is_some()
+        || config.workload == Workload::LinKv && raft::is_of_raft(info)
 }
 
 /// Returns the invariants that a run with these settings reports, in the order of [`ALL`].
@@ -121,7 +139,7 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<Proxy>>> {
         let exercised = Some(0);
         Box::new(AtEnd { info, check, window: None, suspension: None, exercised, evidence })
     };
-    vec![
+    let mut all = vec![
         each_fact::<_, NodeProtocol>(),
         at_end(ECHO, safety::echoes),
         at_end(UNIQUE_IDS, safety::unique_ids),
@@ -133,7 +151,11 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<Proxy>>> {
         at_end(PROGRESS, liveness::progress),
         at_end(EACH_TYPE, success::each_type),
         at_end(AVAILABILITY, success::availability),
-    ]
+        at_end(raft::ELECTION_LIVENESS, raft::liveness::election),
+        at_end(raft::FOLLOWERS_CATCH_UP, raft::liveness::catching_up),
+    ];
+    all.extend(raft::invariants());
+    all
 }
 
 /// The number of operations that a check has judged; `None` if it is undecided.
@@ -214,6 +236,9 @@ impl Invariant<Proxy> for AtEnd {
             return Ok(());
         }
         let mut session = end.config().session.lock();
+        if raft::is_of_raft(&self.info) && !session.raft.has_reports() {
+            return Ok(());
+        }
         let mut judged = (self.check)(&Observed::new(end, &session, self.window.as_ref()));
         let is_unserved = self.info.kind == InvariantKind::Liveness && matches!(judged, Ok(None));
         session.tally.unserved_checks += u64::from(is_unserved);

@@ -16,6 +16,8 @@ use crate::workloads::{self, Breach, Request};
 pub(super) struct Observed<'r> {
     pub(super) end: &'r End<'r, Proxy>,
     pub(super) operations: Vec<Exchange<'r>>,
+    /// The states that the servers have reported.
+    pub(super) raft: &'r super::raft::History,
     recovery: Option<&'r Window>,
     /// What each server wrote to stderr.
     logs: &'r BTreeMap<NodeId, Vec<u8>>,
@@ -110,7 +112,15 @@ impl<'r> Observed<'r> {
             };
             calls.iter().enumerate().map(exchange)
         });
-        Self { end, operations: operations.collect(), recovery, logs: &session.logs }
+        let raft = &session.raft.history;
+        Self { end, operations: operations.collect(), raft, recovery, logs: &session.logs }
+    }
+
+    /// Returns the end of the time for convergence, if the run ends later, within its recovery.
+    pub(super) fn converged_at(&self) -> Option<Instant> {
+        let window = self.recovery?;
+        let converged = window.since + self.end.config().convergence;
+        (converged..=window.until).contains(&self.end.at).then_some(converged)
     }
 
     pub(super) fn acknowledged(&self) -> impl Iterator<Item = Exchange<'r>> {

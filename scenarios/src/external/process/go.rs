@@ -32,11 +32,6 @@ const EDITS: &[Edit] = &[
     Edit { file: "runtime/mgc.go", old: "go bgscavenge(c)", new: "c <- 1" },
     // The tag `faketime` puts a binary header before each output.
     Edit { file: "runtime/time_fake.go", old: "!(fd == 1 || fd == 2)", new: "true" },
-    Edit {
-        file: "runtime/time_fake.go",
-        old: "faketime / 1e9, int32(faketime % 1e9), faketime",
-        new: "simReadClock()",
-    },
     // A loop that reads the clock would otherwise never see it advance.
     Edit { file: "time/time.go", old: "\npackage time", new: "$0; import prelude \"runtime\"" },
     Edit { file: "time/time.go", old: "func Now() Time {", new: COUNT_READING },
@@ -46,6 +41,12 @@ const EDITS: &[Edit] = &[
         file: "syscall/syscall_unix.go",
         old: "func Read(fd int, p []byte) (n int, err error) {",
         new: "$0 if fd == 0 { return runtime.SimReadInput(p), nil }",
+    },
+    // A child process would act in real time.
+    Edit {
+        file: "syscall/exec_unix.go",
+        old: "attr *ProcAttr) (pid int, err error) {",
+        new: "$0 runtime.SimRefuse(\"starts another process\");",
     },
 ];
 

@@ -11,8 +11,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use partitura::document::Problem;
 use rustix::fs::{Access, access};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use sim_engine::Instant;
 
 use super::Process;
 use super::prelude::{self, Language};
@@ -78,8 +80,18 @@ fn announce(bin: &str, args: &[String]) {
     }
 }
 
-/// The first program that the system has refused to start, with the reason.
-static START_FAILURE: Mutex<Option<String>> = Mutex::new(None);
+/// The first program that the system or the virtual clock cannot run, with the reason.
+fn start_failure() -> MutexGuard<'static, Option<Problem>> {
+    static FAILURE: Mutex<Option<Problem>> = Mutex::new(None);
+    FAILURE.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Ends the command with exit code 2, because the virtual clock cannot run a program.
+pub(in crate::external) fn note_unsupported(cause: &str) {
+    let what = format!("`--clock virtual` cannot run this program, which {cause}");
+    let hint = "`--clock auto` runs it in real time".to_owned();
+    start_failure().get_or_insert(Problem::new(what).hint(hint));
+}
 
 fn note_start_failure(bin: &str, error: &io::Error) {
     let why = match error.kind() {
@@ -87,13 +99,14 @@ fn note_start_failure(bin: &str, error: &io::Error) {
         io::ErrorKind::PermissionDenied => "it or its interpreter may not be executed".to_owned(),
         _ => error.to_string(),
     };
-    let mut failure = START_FAILURE.lock().unwrap_or_else(PoisonError::into_inner);
-    failure.get_or_insert(format!("`{bin}` cannot be started: {why}"));
+    let what = format!("`{bin}` cannot be started: {why}");
+    let hint = "build it for this system, and try it in a shell".to_owned();
+    start_failure().get_or_insert(Problem::new(what).hint(hint));
 }
 
 /// Returns why a program could not be started. That says nothing about its protocol.
-pub(crate) fn take_start_failure() -> Option<String> {
-    START_FAILURE.lock().unwrap_or_else(PoisonError::into_inner).take()
+pub(crate) fn take_start_failure() -> Option<Problem> {
+    start_failure().take()
 }
 
 /// Checks that a program can be started.
@@ -171,14 +184,19 @@ impl Launcher {
         config: &Config,
         node: &str,
         seed: u64,
+        now: Instant,
     ) -> io::Result<Process> {
+        // The command has failed, and each further seed could wait for a time limit.
+        if let Some(problem) = &*start_failure() {
+            return Err(io::Error::other(problem.what.clone()));
+        }
         let Config { bin, args, .. } = config;
         announce(bin, args);
         let data = self.folder()?.join(node);
         std::fs::create_dir_all(&data)?;
         let is_virtual = config.clock == Clock::Virtual;
         let mut command = if is_virtual {
-            prelude::command(bin, args).inspect_err(|error| note_start_failure(bin, error))?
+            prelude::command(bin, args, now).inspect_err(|error| note_start_failure(bin, error))?
         } else {
             Command::new(locate(bin).ok_or(io::ErrorKind::NotFound)?)
         };

@@ -4,12 +4,14 @@
 mod go;
 mod launcher;
 mod prelude;
+mod steps;
 mod threads;
 
-pub(super) use launcher::{Launcher, check_program};
+pub(super) use launcher::{Launcher, check_program, note_unsupported};
 pub(crate) use launcher::{
     allow_programs, announce_programs, take_start_failure, withhold_programs,
 };
+pub(super) use steps::Stall;
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::os::fd::AsFd;
@@ -43,6 +45,12 @@ pub(super) struct Process {
     input: Vec<u8>,
     output: Vec<u8>,
     log: Vec<u8>,
+    /// The number of bytes at the end of `log` that belong to no earlier step.
+    recent_log: usize,
+    /// On the virtual clock, the lines of input for which the prelude has yet to end a step.
+    unanswered: usize,
+    /// The time of the program's next timer, as the prelude has last named it.
+    pub(super) next_timer: Option<sim_engine::Instant>,
     is_closed: bool,
     is_paused: bool,
     /// Its output has been reported, but not yet collected.
@@ -71,6 +79,9 @@ impl Process {
             input: Vec::new(),
             output: Vec::new(),
             log: Vec::new(),
+            recent_log: 0,
+            unanswered: 0,
+            next_timer: None,
             is_closed: false,
             is_paused: false,
             is_reported: false,
@@ -81,6 +92,7 @@ impl Process {
 
     pub(super) fn write(&mut self, line: &str) {
         self.input.extend(line.as_bytes());
+        self.unanswered += 1;
     }
 
     /// Passes its input to the program without waiting for an answer.
@@ -105,7 +117,9 @@ impl Process {
         if self.output.len() <= OUTPUT_MAX {
             self.is_closed |= !read(stdout, &mut self.output);
         }
+        let logged = self.log.len();
         read(stderr, &mut self.log);
+        self.recent_log += self.log.len() - logged;
         let has_moved = written + self.output.len() + self.log.len() > before;
         if self.log.len() > 2 * LOG_MAX {
             self.log.drain(..self.log.len() - LOG_MAX);
@@ -151,6 +165,16 @@ impl Process {
         self.transfer();
         self.await_idle();
         self.is_reported = false;
+        self.take_lines()
+    }
+
+    /// Returns what the program has written to stderr since the last call.
+    pub(super) fn take_recent_log(&mut self) -> &[u8] {
+        let length = std::mem::take(&mut self.recent_log);
+        &self.log[self.log.len().saturating_sub(length)..]
+    }
+
+    fn take_lines(&mut self) -> String {
         let end = self.output.iter().rposition(|byte| *byte == b'\n').map_or(0, |at| at + 1);
         let lines = String::from_utf8_lossy(&self.output[..end]).into_owned();
         if self.output.len() <= OUTPUT_MAX {
@@ -187,7 +211,7 @@ impl Process {
     }
 
     /// Returns `true` if a thread of the program is running now.
-    pub(super) fn is_running(&mut self) -> bool {
+    fn is_running(&mut self) -> bool {
         self.threads.activity() == Activity::Running
     }
 
@@ -213,11 +237,15 @@ impl Process {
         self.threads.processes().len() > 1
     }
 
+    fn has_too_many_children(&self) -> bool {
+        self.threads.processes().len() > PROCESSES_MAX
+    }
+
     /// Checks that the program is alive and within its limits.
     pub(super) fn check(&mut self) -> Result<(), String> {
         let what = if self.output.len() > OUTPUT_MAX {
             format!("wrote more than {} MiB to stdout at once", OUTPUT_MAX >> 20)
-        } else if self.threads.processes().len() > PROCESSES_MAX {
+        } else if self.has_too_many_children() {
             format!("forked more than {PROCESSES_MAX} processes")
         } else if let Ok(Some(status)) = self.child.try_wait() {
             self.transfer();

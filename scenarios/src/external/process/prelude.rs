@@ -13,14 +13,20 @@ use super::go;
 use super::launcher::{Launcher, check_executable, first_bytes, locate};
 
 const PYTHON: &str = include_str!("../../../preludes/sitecustomize.py");
+const PYTHON_SCHEDULER: &str = include_str!("../../../preludes/partitura_scheduler.py");
 const NODE_JS: &str = include_str!("../../../preludes/prelude.cjs");
 
-/// A language that has a prelude.
+/// The programs that run a script for Python or Node.js, without the digits of their versions.
+const INTERPRETERS: [&str; 7] = ["python", "node", "nodejs", "tsx", "ts-node", "npx", "npm"];
+const SHELLS: [&str; 4] = ["sh", "bash", "dash", "zsh"];
+
+/// How a program gets its prelude.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Language {
+    /// It is compiled in.
     Go,
-    Python,
-    NodeJs,
+    /// Python or Node.js finds it through the environment, which also passes a wrapper.
+    Interpreted,
 }
 
 impl Language {
@@ -47,17 +53,18 @@ impl Language {
         let words = script.lines().take(1).flat_map(str::split_whitespace);
         // Without a script as its argument, a file called `node` is no interpreter.
         let command = (!args.is_empty()).then_some(bin);
-        words.chain(command).find_map(Self::of_interpreter).ok_or_else(unsupported)
-    }
-
-    fn of_interpreter(path: &str) -> Option<Self> {
-        let name = Path::new(path).file_name()?.to_str()?;
-        match name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.') {
-            "python" => Some(Self::Python),
-            "node" | "nodejs" => Some(Self::NodeJs),
-            _ => None,
+        if words.chain(command).any(is_interpreter) {
+            Ok(Self::Interpreted)
+        } else {
+            Err(unsupported())
         }
     }
+}
+
+fn is_interpreter(path: &str) -> bool {
+    let name = path.rsplit('/').next().unwrap_or(path);
+    let name = name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.');
+    INTERPRETERS.contains(&name) || SHELLS.contains(&name)
 }
 
 fn is_go_source(path: &Path) -> bool {
@@ -75,7 +82,7 @@ struct Installed {
 }
 
 /// Returns the command that starts a program, without its arguments. All runs share one build.
-pub(super) fn command(bin: &str, args: &[String]) -> io::Result<Command> {
+pub(super) fn command(bin: &str, args: &[String], now: sim_engine::Instant) -> io::Result<Command> {
     type Programs = BTreeMap<String, io::Result<Installed>>;
     static PROGRAMS: Mutex<Programs> = Mutex::new(BTreeMap::new());
     let mut programs = PROGRAMS.lock().unwrap_or_else(PoisonError::into_inner);
@@ -83,6 +90,7 @@ pub(super) fn command(bin: &str, args: &[String]) -> io::Result<Command> {
     let installed = result.as_ref().map_err(|error| io::Error::other(error.to_string()))?;
     let mut command = Command::new(&installed.program);
     command.envs(installed.environment.clone()).env("PARTITURA_PRELUDE", "1");
+    command.env("PARTITURA_NOW", now.nanos().to_string());
     Ok(command)
 }
 
@@ -98,15 +106,16 @@ fn install(bin: &str, args: &[String]) -> io::Result<Installed> {
     let environment = match language {
         // The prelude decides when garbage is collected.
         Language::Go => vec![("GOMAXPROCS", OsString::from("1")), ("GOGC", OsString::from("off"))],
-        Language::Python => {
+        Language::Interpreted => {
             fs::write(folder.join("sitecustomize.py"), PYTHON)?;
-            vec![prepended("PYTHONPATH", folder.as_os_str(), ":")]
-        }
-        Language::NodeJs => {
+            fs::write(folder.join("partitura_scheduler.py"), PYTHON_SCHEDULER)?;
             let file = folder.join("prelude.cjs");
             fs::write(&file, NODE_JS)?;
             let option = format!("--require \"{}\"", file.display());
-            vec![prepended("NODE_OPTIONS", OsStr::new(&option), " ")]
+            vec![
+                prepended("PYTHONPATH", folder.as_os_str(), ":"),
+                prepended("NODE_OPTIONS", OsStr::new(&option), " "),
+            ]
         }
     };
     Ok(Installed { program, environment, _owner: owner })

@@ -481,6 +481,9 @@ pub enum Meaning {
     /// Input of a node: the mutant first acts in this step, as these clauses say.
     #[doc(hidden)]
     Diverges(String),
+    /// Input of a node: its program writes this line to stderr in the step.
+    #[doc(hidden)]
+    Logs(String),
     /// Any event: it would differ if this write of a client had another value.
     #[doc(hidden)]
     DependsOn {

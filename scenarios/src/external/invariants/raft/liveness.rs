@@ -1,0 +1,63 @@
+//! The progress of Raft once its faults have ended, and the time for convergence has passed.
+
+use sim_engine::Violation;
+
+use crate::external::config::servers;
+use crate::external::invariants::Judged;
+use crate::external::invariants::observed::Observed;
+
+/// One late heartbeat can start an election, and its vote can split.
+const NEEDLESS_TERMS_MAX: usize = 2;
+
+/// A leader is elected, and keeps the others from starting elections.
+pub(in crate::external::invariants) fn election(run: &Observed<'_>) -> Judged {
+    let history = run.raft;
+    let last_change = history.latest.values().map(|seen| seen.event).max();
+    let Some(since) = run.converged_at().filter(|_| last_change.is_some()) else {
+        return Ok(Some(0));
+    };
+
+    let late_terms = history.terms.values().filter(|term| term.began > since).count();
+    if late_terms > NEEDLESS_TERMS_MAX {
+        let why =
+            format!("{late_terms} terms have begun since {since}, although no fault was active");
+        return Err(Violation::new(why, last_change));
+    }
+
+    let servers = servers(run.end.node_list());
+    let states: Vec<_> = servers.iter().map(|server| history.state_of(*server)).collect();
+    let has_majority = |term| 2 * states.iter().filter(|it| it.term == term).count() > states.len();
+    let has_leader = states.iter().any(|state| state.leads() && has_majority(state.term));
+    // The run can end during such an election.
+    let last_settled = history.terms.values().rfind(|term| term.began <= since);
+    let had_leader = late_terms > 0 && last_settled.is_some_and(|term| term.leader.is_some());
+    if !has_leader && !had_leader {
+        let why = "no server leads a majority at the end, although no fault is active";
+        return Err(Violation::new(why, last_change));
+    }
+    Ok(Some(1))
+}
+
+/// Each server learns of the commits of the last leader within the time for convergence.
+pub(in crate::external::invariants) fn catching_up(run: &Observed<'_>) -> Judged {
+    let history = run.raft;
+    let last_term = history.terms.keys().next_back();
+    let convergence = run.end.config().convergence;
+    let due = history.commits.iter().rposition(|commit| {
+        Some(&commit.value) == last_term && commit.at + convergence <= run.end.at
+    });
+    let Some(position) = due.filter(|_| run.converged_at().is_some()) else { return Ok(Some(0)) };
+
+    let index = position + 1;
+    let commit = &history.commits[position];
+    let Some(behind) = history.latest.values().find(|seen| seen.value.commit < index) else {
+        return Ok(Some(1));
+    };
+    let why = format!(
+        "{} still has commit index {}, although index {index} was committed at {}",
+        run.end.node_list().name(behind.server),
+        behind.value.commit,
+        commit.at
+    );
+    Err(Violation::new(why, [commit.event, behind.event]))
+}
