@@ -1,4 +1,10 @@
 //! The integration tests of all protocols, in one binary.
+//!
+//! The tests have three sizes, best read in this order:
+//!
+//! 1. One step of one node, with its exact effects: `raft_steps`, `zab_steps`.
+//! 2. Several nodes, driven by a text in `testdata` that also has the expected output: `scripts`.
+//! 3. Whole runs under random faults, built by `setup` and `commit_setup`: `raft_liveness`.
 
 #[path = "common/awake.rs"]
 mod awake;

@@ -1,4 +1,27 @@
 //! The output formats of a run.
+//!
+//! A *report* is the data of a finished run, with its outcome and its trace. A [`Format`] is a
+//! name, a file name, and a function from a report to a text.
+//!
+//! # Stages
+//!
+//! 1. [`find`] looks a name up in [`ALL`].
+//! 2. [`Format::check`] refuses a run that the format cannot express.
+//! 3. [`Format::render`] returns the text. [`render_each`] does so for several formats, which then
+//!    share one story and one layout.
+//!
+//! # What always holds
+//!
+//! - A format neither prints nor writes a file; its caller does.
+//! - In one language, the same report gives the same text, alone or together with other formats.
+//! - Fields of `outcome.json` may be added, but never renamed.
+//!
+//! # Order of reading
+//!
+//! Begin with the table `ALL`, and with `facts.rs` as a small export. `terminal.rs` is the report
+//! for people; its parts are in `incident`, `remarks`, `clients`, `obstacles`, `results`, `counts`
+//! and `lesson`. `outcome_json.rs` is the report for programs. Figures and web pages are only
+//! listed here: the modules `figure` and `player` render them.
 
 mod causes_dot;
 mod clients;

@@ -71,9 +71,9 @@ pub(super) const fn kind(event: &TraceEvent) -> Option<&'static str> {
 
 /// True for a fact that its protocol tells in stories.
 pub(super) fn is_decision(event: &TraceEvent) -> bool {
-    const WEIGHT_MIN: u8 = 60;
+    const DECISION_WEIGHT_MIN: u8 = 60;
     let EventKind::Fact(fact) = &event.what else { return false };
-    fact.weight >= WEIGHT_MIN && fact.caption.is_some()
+    fact.weight >= DECISION_WEIGHT_MIN && fact.caption.is_some()
 }
 
 /// The key of an operation.

@@ -11,8 +11,9 @@ use crate::sort::Sort;
 /// The maximum number of faults that begin in an episode, and of state changes in it.
 const FAULTS_MAX: usize = 2;
 const CHANGES_MAX: usize = 20;
-/// The minimum weight of a fact that adds to the score of an episode.
-pub(super) const WEIGHT_MIN: u8 = 60;
+/// The minimum weight of a fact that adds to the score of an episode, or that extends a window as
+/// the consequence of a violation.
+pub(super) const IMPORTANT_WEIGHT_MIN: u8 = 60;
 /// The score of a new leader, and the cost of each active fault.
 const LEADER_SCORE: usize = 150;
 const FAULT_COST: usize = 50;
@@ -61,7 +62,7 @@ fn score(scene: &Scene<'_>, episode: Window) -> usize {
     let mut kinds = VecMap::new();
     for event in events[first..].iter().take_while(|event| event.at <= episode.to) {
         if let EventKind::Fact(fact) = &event.what
-            && fact.weight >= WEIGHT_MIN
+            && fact.weight >= IMPORTANT_WEIGHT_MIN
         {
             kinds.insert(Some(fact.name), usize::from(fact.weight));
         } else if matches!(event.what, EventKind::StateChanged(standing) if standing.leads) {

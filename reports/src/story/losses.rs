@@ -6,7 +6,7 @@ use super::cycles;
 use crate::report::shows_at;
 
 /// The least weight of a fact that decides, such as an election or a full synchronization.
-const WEIGHT_MIN: u8 = 78;
+const LOSS_CAUSE_WEIGHT_MIN: u8 = 78;
 const DECISIONS_MAX: usize = 2;
 /// The changes of role from a decision to the loss, such as replica, syncing and replica again.
 const CHANGES_MAX: usize = 3;
@@ -67,7 +67,7 @@ const fn name(event: &TraceEvent) -> Option<&'static str> {
 
 fn decides_about(event: &TraceEvent, node: NodeId) -> bool {
     let EventKind::Fact(fact) = &event.what else { return false };
-    if fact.weight < WEIGHT_MIN {
+    if fact.weight < LOSS_CAUSE_WEIGHT_MIN {
         return false;
     }
     let Some(caption) = fact.caption.as_ref() else {

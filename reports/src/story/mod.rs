@@ -1,4 +1,48 @@
-//! The story of a run: at most nine numbered captions, the same in the figure and in the terminal.
+//! The story of a run: a few numbered captions, the same in the figure and in the terminal.
+//!
+//! # Terms
+//!
+//! - The **scene** is an index of the trace: its messages, states, faults and operations.
+//! - A **draft** is a caption that may be told, with a **score**. A **step** is one that is told.
+//! - The **window** is the part of the run that fits into the figure.
+//! - A **lesson** is what a scenario says in its field `figure`, above all its **decisive events**.
+//! - A **script** is a scenario whose steps are told as one incident. A **usual story** is a
+//!   sequence of facts with which a protocol reacts to such a step, such as an election.
+//!
+//! # What decides the captions
+//!
+//! The first case that applies decides:
+//!
+//! 1. **The rows of a failure.** If `proof` has an account of the run, as for an unexpected
+//!    violation outside a script, each row is a caption (`failure`). The stages below are skipped.
+//! 2. **A lesson's `figure`.** Of the facts and operations, only the decisive events remain, beside
+//!    faults, violations and the captions of the scenario's steps (`Drafts::keep_lesson`).
+//! 3. **The usual stories.** A script tells its steps, the protocol's reactions, and the state at
+//!    the end. Other facts rank below the first reactions (`draft/incident`, `usual`).
+//! 4. **Weights.** The score of a fact starts at `Fact::weight`, which lists its thresholds.
+//!
+//! # Stages
+//!
+//! 1. `scene` indexes the trace, and `window` chooses the part to tell.
+//! 2. `draft` words and scores each event that could be told.
+//! 3. `Story::within` drops the drafts outside the window and those that the scenario words itself.
+//!    It merges simultaneous ones, and lowers the scores of repetitions.
+//! 4. The best nine at most become the steps. If the scenario lists `figure.captions`, `selection`
+//!    takes those instead.
+//! 5. `shorten` reduces the story further for a page with little room.
+//!
+//! # What always holds
+//!
+//! - Steps are numbered from 1, in the order of time.
+//! - The choice follows declared `Meaning`s and weights, never a protocol's name or keywords.
+//! - The captions of a scenario's steps describe the expected run, and are withdrawn where the run
+//!   departs from it (`captions_valid_until`).
+//!
+//! # Order of reading
+//!
+//! Read `Story::from_scene` and `Story::within` below, then `draft`, `scene` and `window`. Most
+//! other files find one thing in a scene, for captions and figures alike. `outages` stands apart:
+//! it splits each outage into its reasons.
 
 mod builder;
 mod clocks;

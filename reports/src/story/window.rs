@@ -278,7 +278,8 @@ fn consequence(scene: &Scene<'_>, violation: Instant) -> Option<Instant> {
     if scene.failure.is_some() || scene.has_captions() {
         return None;
     }
-    let important = || facts::all(scene).filter(|fact| fact.view.weight >= episode::WEIGHT_MIN);
+    let important =
+        || facts::all(scene).filter(|fact| fact.view.weight >= episode::IMPORTANT_WEIGHT_MIN);
     let earlier = important().filter(|fact| fact.at <= violation);
     let known: BTreeSet<&str> = earlier.map(|fact| fact.view.name).collect();
     let at = important().find(|fact| !known.contains(fact.view.name))?.at;

@@ -8,7 +8,7 @@ use super::access::{Barrier, Purpose};
 use super::deployment::{Address, Kind, Process, Role, Settings, System};
 use super::failure::{self, Failure, Fault, Order};
 use super::names::ShortNames;
-use super::running::Obstacle;
+use super::running::WriteBlocker;
 
 /// The longest name of a node in a scenario.
 const NAME_MAX: usize = 24;
@@ -33,7 +33,7 @@ pub(super) struct Node<'d> {
     /// The position of its master.
     pub(super) master: Option<usize>,
     pub(super) fails: Fails,
-    /// The replica with an [`Obstacle`] because of which the model must not promote it.
+    /// The replica with a [`WriteBlocker`] because of which the model must not promote it.
     pub(super) barred_by: Option<&'d Process>,
     /// Those of the process, with that bar.
     pub(super) settings: Settings,
@@ -149,7 +149,7 @@ fn fails(process: &Process, failure: &Failure) -> Fails {
 fn barred_by<'d>(process: &Process, system: &'d System, failure: &Failure) -> Option<&'d Process> {
     let fails_later = fails(process, failure).second;
     let returns = failure.order() == Some(Order::AfterReturn);
-    Obstacle::rival_of(process, system, |replica| {
+    WriteBlocker::rival_of(process, system, |replica| {
         let Fails { first, second } = fails(replica, failure);
         if fails_later { !first } else { !second && (returns || !first) }
     })
@@ -160,8 +160,11 @@ fn settings(process: &Process, system: &System, failure: &Failure) -> Settings {
     let mut settings = process.settings.clone();
     if barred_by(process, system, failure).is_some() {
         let is_cluster = system.kind == Kind::Cluster;
-        let (option, value) =
-            if is_cluster { (Obstacle::CLUSTER_OPTION, "yes") } else { ("replica-priority", "0") };
+        let (option, value) = if is_cluster {
+            (WriteBlocker::CLUSTER_OPTION, "yes")
+        } else {
+            ("replica-priority", "0")
+        };
         settings.insert(option, value.to_owned());
     }
     settings

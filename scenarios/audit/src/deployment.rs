@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::access::Access;
 use super::read::is_loopback;
-use super::running::{Gaps, Obstacle};
+use super::running::{Gaps, WriteBlocker};
 
 /// All that the servers or the files describe.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -118,7 +118,7 @@ pub(crate) struct Process {
     /// Whether it has renamed a command with which Sentinels would promote it.
     pub(crate) rejects_promotion: bool,
     /// Why this running replica would take no writes as a master.
-    pub(crate) obstacle: Option<Obstacle>,
+    pub(crate) write_blocker: Option<WriteBlocker>,
     pub(crate) access: Access,
     pub(crate) gaps: Gaps,
 }
@@ -209,7 +209,7 @@ impl Process {
             settings,
             is_down: false,
             rejects_promotion: false,
-            obstacle: None,
+            write_blocker: None,
             access,
             gaps,
         }

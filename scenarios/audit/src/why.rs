@@ -11,7 +11,7 @@ use super::case::{Case, Node};
 use super::deployment::{Kind, Role};
 use super::effect::{Effect, Loss, Writes};
 use super::failure::{Fault, Order};
-use super::running::Obstacle;
+use super::running::WriteBlocker;
 use super::scenario;
 use super::study::Study;
 use super::words::{self, seconds, some_of};
@@ -180,21 +180,21 @@ fn is_left(node: &Node<'_>) -> bool {
     !node.process.is_down && !node.fails.first
 }
 
-/// Whether a reason can come from the settings with which the model imitates an [`Obstacle`].
+/// Whether a reason can come from the settings with which the model imitates a [`WriteBlocker`].
 fn is_stand_in(part: &OutageReason) -> bool {
     // Only a Sentinel that finds no replica to promote lists them.
     let mut values = part.caption.iter().flat_map(|(_, caption)| &caption.values);
     values.any(|(name, detail)| *name == "replicas" && matches!(detail, Detail::Nodes(_)))
-        || matches!(part.option.as_deref(), Some("replica-priority" | Obstacle::CLUSTER_OPTION))
+        || matches!(part.option.as_deref(), Some("replica-priority" | WriteBlocker::CLUSTER_OPTION))
 }
 
-/// Names a replica with an [`Obstacle`] that can replace a failing master.
+/// Names a replica with a [`WriteBlocker`] that can replace a failing master.
 fn unfit_replica(case: &Case<'_>) -> Option<String> {
     let loses_master =
         |node: &&Node<'_>| node.master.is_some_and(|master| case.nodes[master].fails.ever());
     let replica = case.nodes.iter().filter(loses_master).find_map(|node| node.barred_by)?;
     let address = &replica.address;
-    let keyword = replica.obstacle?.keyword();
+    let keyword = replica.write_blocker?.keyword();
     Some(format!("a failover can choose {address}, which would take no writes ({keyword})"))
 }
 

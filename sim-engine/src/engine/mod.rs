@@ -1,4 +1,51 @@
 //! The event loop: take the next event, step the node, check the invariants, dispatch the effects.
+//!
+//! `Simulation` holds the whole state of a run. Most files here add the methods for one subject.
+//!
+//! # Terms
+//!
+//! - A **step** is one call of `Node::step`: one input, and an ordered list of **effects**. The
+//!   steps of a *scenario* are its scripted actions; `Kind::Step` and `schedule` refer to those.
+//! - An effect is **visible** if it can be observed outside the node, like a message or a fact. It
+//!   is **released** once it waits for no write, and **dispatched** when the engine executes it.
+//! - A **host** is the machine of a node: its memory, its disk and its faults. The node is running,
+//!   down, or **suspended**, which means that its process is paused or slow.
+//! - The **mail** holds the messages in flight, the **plan** the steps of the scenario, and the
+//!   **sink** the recorded events. The **digest** is a hash of the events, recorded or not.
+//!
+//! # The path of a message
+//!
+//! 1. `advance` takes the earliest entry from the queue, and moves the time there.
+//! 2. `arrive` drops the message if its receiver is cut off or down, and defers it if the receiver
+//!    is suspended. Otherwise the delivery goes into the digest and the trace.
+//! 3. `step_now` calls the node.
+//! 4. `apply_effects` sets timers, starts writes and releases visible effects. Those that follow a
+//!    forced write wait at the disk, and continue with 5 when it is synced.
+//! 5. `check_invariants` shows the new state and the released effects to the invariants.
+//! 6. `dispatch_effect` passes each message to the network, and queues its arrival.
+//!
+//! Timers, client commands and all other inputs join this path at 3.
+//!
+//! The loop ends when the queue is empty, at the end of the run, at the limit of events or of mail,
+//! or when a node panics. The violation of an invariant does not end it.
+//!
+//! # What always holds
+//!
+//! - A run depends only on its `Spec`. All random numbers come from streams of its seed.
+//! - Time never runs backward, and stands still during a step. Entries with the same time leave the
+//!   queue in the order of their insertion.
+//! - No visible effect overtakes an earlier forced write of its node, except `Halt` and those that
+//!   opt out, such as `SendNow`. A crash discards the effects that still wait.
+//! - Recording does not change a run, so a seed that fails in a sweep can be repeated with a trace.
+//!
+//! # Order of reading
+//!
+//! Read `advance` below, then `step`, `datagrams` and `nodes/disk`. `schedule` injects the faults,
+//! `invariants` and `overtime` judge the run, and `finish` builds its outcome. `connections` models
+//! TCP. `branch`, `by_hand` and `paced` are other ways to drive the same loop.
+//!
+//! Some functions come in pairs, such as `step_now` and `step`. The first is inlined into the path
+//! of a message without faults, and the second serves all other callers.
 
 #[macro_use]
 mod recording;
@@ -274,7 +321,7 @@ impl<N: Node> Simulation<N> {
         simulation.run()
     }
 
-    /// Not inlined, so that the loop is compiled once.
+    /// Processes events until the run ends or pauses. Not inlined, so that it is compiled once.
     #[inline(never)]
     fn process_events(&mut self) {
         while self.advance() {}
@@ -295,16 +342,19 @@ impl<N: Node> Simulation<N> {
         }
     }
 
-    /// Processes one event. Returns false when the run has ended.
+    /// Processes one event. Returns false when the run has ended, or has reached its `pause`.
     #[inline(always)]
     #[expect(clippy::inline_always, reason = "a call for each event costs several percent")]
     pub(crate) fn advance(&mut self) -> bool {
+        // Too much mail and a panic of a node lower this limit, so one comparison covers all three.
         if self.events >= self.events_max {
             if self.stopped != Stopped::MailLimit {
                 self.stopped = Stopped::EventLimit;
             }
             return false;
         }
+
+        // Time jumps to the next event. If none is left at all, the run has gone quiet.
         let Some((at, kind, index)) = self.queue.pop(self.until) else {
             if !self.queue.is_empty() {
                 self.now = self.until;
@@ -314,6 +364,7 @@ impl<N: Node> Simulation<N> {
         };
         assert!(at >= self.now, "time does not run backward");
         self.now = at;
+
         // Most events are messages: they skip the jump table below.
         if kind == Kind::Mail {
             self.arrive(index);
@@ -343,6 +394,7 @@ impl<N: Node> Simulation<N> {
         }
     }
 
+    /// Fires a timer, unless it was canceled or postponed since its entry was queued.
     #[inline]
     fn on_timer(&mut self, index: u32) {
         match self.timers.due(index, self.now) {
@@ -380,9 +432,10 @@ impl<N: Node> Simulation<N> {
         self.digest.word(word);
     }
 
-    fn rare(&mut self, id: NodeId) -> &mut nodes::Rare<N> {
+    /// Returns the fault state of a node, which is created on first use.
+    fn fault_state(&mut self, id: NodeId) -> &mut nodes::FaultState<N> {
         let seed = self.seed;
-        self.hosts[id.index()].rare.get_or_insert_with(|| nodes::Rare::new(seed, id))
+        self.hosts[id.index()].fault_state.get_or_insert_with(|| nodes::FaultState::new(seed, id))
     }
 }
 

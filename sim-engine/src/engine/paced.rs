@@ -31,7 +31,7 @@ impl<N: Node> Simulation<N> {
 
     /// Returns `true` if the node is paused.
     pub fn is_node_paused(&self, id: NodeId) -> bool {
-        let rare = self.hosts[id.index()].rare.as_ref();
-        rare.is_some_and(|rare| rare.processor.paused_by().is_some())
+        let faults = self.hosts[id.index()].fault_state.as_ref();
+        faults.is_some_and(|faults| faults.processor.paused_by().is_some())
     }
 }

@@ -1,4 +1,9 @@
 //! One step of one node, and its effects.
+//!
+//! `step_now` goes through the effects twice. The first pass *applies* them: it removes timers,
+//! writes and all that must wait for the disk, so that only released effects stay in the list. The
+//! invariants read that list. The second pass *dispatches* it, and leaves it empty for the next
+//! step.
 
 use std::hash::Hash;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -49,7 +54,7 @@ macro_rules! context {
             config: &$simulation.config,
             node_list: &$simulation.node_list,
             now: $simulation.now,
-            clock: $host.rare.as_deref().map(|rare| &rare.clock),
+            clock: $host.fault_state.as_deref().map(|faults| &faults.clock),
             incarnation: $host.incarnation,
             mutant: $simulation.mutant,
             choices,
@@ -95,13 +100,17 @@ impl<N: Node> Simulation<N> {
     #[expect(clippy::inline_always, reason = "a call for each event costs several percent")]
     pub(super) fn step_now(&mut self, id: NodeId, event: Event<N>, cause: EventId) {
         let moment = if matches!(event, Event::Started) { Moment::Boot } else { Moment::Step };
+
+        // A pending crash can wait for one kind of input. Match it before the node consumes that.
         let mut host = &mut self.hosts[id.index()];
-        let is_rare = host.rare.is_some();
+        let has_fault_state = host.fault_state.is_some();
         let mut can_crash_in = false;
-        if is_rare {
+        if has_fault_state {
             can_crash_in = self.can_crash_in(id, &event);
             host = &mut self.hosts[id.index()];
         }
+
+        // The node changes only its memory. All else is a request in `self.effects`.
         let Some(node) = host.node.as_mut() else { return };
         let mut cx = context!(self, id, host);
         // Unwind safe: the run ends.
@@ -111,12 +120,16 @@ impl<N: Node> Simulation<N> {
         }
         let standing = node.standing();
         let is_unchanged = host.standing.as_ref().is_some_and(|before| before.is_still(&standing));
-        if is_rare && self.finish_rare_step(id, cause, can_crash_in) {
+
+        // A crash within the step applies only the effects before it, and ends the step there.
+        if has_fault_state && self.finish_step_under_faults(id, cause, can_crash_in) {
             return;
         }
         if !self.effects.is_empty() {
             self.apply_effects(id, cause);
         }
+
+        // The host is updated first, so that the invariants read the state after the step.
         if !is_unchanged {
             self.set_standing(id, standing, cause);
         }
@@ -124,7 +137,7 @@ impl<N: Node> Simulation<N> {
         self.check_and_dispatch_now(id, cause, moment);
     }
 
-    /// Shards can change hands without a change of the standing.
+    /// Notes the shards that a node leads. They can change without a change of its standing.
     #[inline]
     fn note_led_shards(&mut self, id: NodeId) {
         let led = || self.hosts.get(id.index())?.node.as_ref()?.led_shards();
@@ -142,6 +155,7 @@ impl<N: Node> Simulation<N> {
         self.check_and_dispatch_now(id, event, moment);
     }
 
+    /// `check_and_dispatch`, inlined into the step.
     #[inline(always)]
     #[expect(clippy::inline_always, reason = "a call for each event costs several percent")]
     fn check_and_dispatch_now(&mut self, id: NodeId, event: EventId, moment: Moment) {
@@ -150,6 +164,7 @@ impl<N: Node> Simulation<N> {
         }
         self.synced.clear();
         self.view_if_changed(id, event);
+
         if self.effects.is_empty() {
             return;
         }
@@ -160,12 +175,13 @@ impl<N: Node> Simulation<N> {
         }
     }
 
-    /// Applies all effects of a step.
+    /// Applies the effects of a step in order. Only the released ones stay in the list.
     #[inline(always)]
     #[expect(clippy::inline_always, reason = "a call for each event costs several percent")]
     fn apply_effects(&mut self, id: NodeId, cause: EventId) {
         let mut next = 0;
         loop {
+            // While no write holds them back, consecutive visible effects are released together.
             if self.hosts[id.index()].disk.is_clear() {
                 next = self.effects.release_visible(next, &mut self.last_id, cause);
             }
@@ -176,7 +192,8 @@ impl<N: Node> Simulation<N> {
         }
     }
 
-    /// Applies the effect at this index of the list. Returns the next index.
+    /// Applies the effect at this index of the list. Returns the index of the next effect, which
+    /// is the same if this one has left the list.
     pub(super) fn apply_effect(&mut self, id: NodeId, cause: EventId, index: usize) -> usize {
         match self.effects.get(index) {
             Some(Effect::SetTimer { timer, after }) => {
@@ -238,6 +255,7 @@ impl<N: Node> Simulation<N> {
             return self.set_recorded_timer(id, cause, timer, after);
         }
         self.start_timer(id, timer, after);
+        // A recorded timer takes an id, and later ids must not depend on the recording.
         self.next_id();
     }
 
@@ -246,8 +264,8 @@ impl<N: Node> Simulation<N> {
     #[expect(clippy::inline_always, reason = "a call for each timer slows every run")]
     pub(super) fn start_timer(&mut self, id: NodeId, timer: N::Timer, after: Span) -> Instant {
         let length = self.draw_timer_length(id, after);
-        let real = if self.hosts[id.index()].rare.is_some() {
-            self.rare_timer_duration(id, timer, length)
+        let real = if self.hosts[id.index()].fault_state.is_some() {
+            self.timer_duration_under_faults(id, timer, length)
         } else {
             length
         };

@@ -1,4 +1,39 @@
 //! A protocol: a node type and the names that scenarios, figures and the command line use.
+//!
+//! This module is the contract between the simulator and a protocol. It contains no protocol, and
+//! does not depend on the event loop.
+//!
+//! # Terms
+//!
+//! - A `Node` is the behavior: a state machine that turns one input into a list of effects. One
+//!   type covers all **roles**, such as server and client.
+//! - An `Invariant` observes all nodes, and returns a `Violation` if its rule does not hold. A
+//!   liveness property is one that demands progress in a **recovery**, the time after the faults.
+//! - A `Protocol` has no state. It joins a node type with its invariants, and lists its names.
+//! - A **mutant** is an intentional bug, switched on by name, which tests the invariants.
+//! - An **exemption** permits a violation: the settings give the guarantee up, or the real system
+//!   has the same limit.
+//!
+//! # Stages
+//!
+//! 1. Before a run, the library checks a scenario against the names of the `Protocol`, and calls
+//!    `configure` and the `check` functions.
+//! 2. `Protocol::invariants` creates new invariants for each run.
+//! 3. The engine boots and steps the nodes, and shows the steps to the invariants. It does not use
+//!    the trait `Protocol`.
+//! 4. Reports read what the nodes have declared in the trace: facts, views and meanings.
+//!
+//! # What must always hold
+//!
+//! - No node reads the memory or the disk of another. Invariants read all, and change none.
+//! - The lists of names, such as `FACTS` and `TIMERS`, are complete: a scenario can use no others.
+//! - `INVARIANTS` describes each invariant that `Protocol::invariants` creates.
+//!
+//! # Order of reading
+//!
+//! Read `node`, then `invariants`, then the trait below, with `protocols/src/echo` as an example.
+//! The rest is optional for a protocol: `random` serves `--randomize`, `spelling` and `recorded`
+//! relate a model to its real system, and `embedding` runs one node inside another.
 
 pub mod embedding;
 pub(crate) mod invariants;

@@ -182,7 +182,7 @@ impl<'d> Layout<'d> {
         let replicas = masters.flat_map(|master| self.system.replicas_of(&master.address));
         let replicas =
             replicas.filter(|replica| !replica.is_down && !self.target.contains(&replica.address));
-        let replicas = replicas.filter(|replica| replica.obstacle.is_none());
+        let replicas = replicas.filter(|replica| replica.write_blocker.is_none());
         let switch = |Process { address, .. }: &Process| {
             remedy(
                 format!("Make {address} a master, with `CLUSTER FAILOVER`"),

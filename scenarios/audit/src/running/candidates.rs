@@ -1,6 +1,6 @@
 //! Which Redis servers can be a master in an audit. The settings of the others need not be known.
 
-use super::obstacles::{configured_priority, priority};
+use super::write_blockers::{configured_priority, priority};
 use crate::access::Barrier;
 use crate::deployment::{Kind, Process, Role, System};
 use crate::failure::Failure;

@@ -9,19 +9,19 @@ mod claims;
 mod connection;
 mod etcd;
 mod gaps;
-mod obstacles;
 mod redis;
 mod snapshot;
 mod target;
 mod tls;
+mod write_blockers;
 mod zookeeper;
 
 pub(crate) use candidates::mark_candidates;
 pub(crate) use claims::Claim;
 pub(crate) use gaps::{Gaps, conditions, guesses_without_login};
-pub(crate) use obstacles::Obstacle;
 pub use snapshot::Snapshot;
 pub use target::{Credentials, Target};
+pub(crate) use write_blockers::WriteBlocker;
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;

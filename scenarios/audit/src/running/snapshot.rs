@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::claims;
 use super::connection::Mishap;
 use super::gaps::{Cause, Gaps, admission_warning, fill_gaps};
-use super::obstacles::{self, Obstacle};
+use super::write_blockers::{self, WriteBlocker};
 use crate::deployment::{
     Address, Condition, Deployment, Kind, Process, Role, Settings, System, Version,
 };
@@ -79,8 +79,8 @@ pub(super) struct Member {
     /// True if it has rejected the given user, and its default user has told all.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) rejects_user: bool,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) obstacle: Option<Obstacle>,
+    #[serde(rename = "obstacle", skip_serializing_if = "Option::is_none")]
+    pub(super) write_blocker: Option<WriteBlocker>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -225,7 +225,7 @@ impl Snapshot {
         }
         for group in &self.systems {
             let mut system = group.system()?;
-            deployment.warnings.extend(obstacles::mark(&mut system, &group.members));
+            deployment.warnings.extend(write_blockers::mark(&mut system, &group.members));
             for (member, process) in group.members.iter().zip(&system.processes) {
                 if member.is_in_container || self.is_in_pod || read::is_pod(&process.address.host) {
                     containers.insert(process.address.host.clone());

@@ -1,4 +1,33 @@
 //! Loads scenarios from the catalog or from files, with variants and changes.
+//!
+//! # Terms
+//!
+//! - The **document** is the JSON of a scenario with its changes, and the **file** its typed form.
+//!   A `Scenario` holds both.
+//! - A **system** is a protocol with its settings. A scenario can compare several.
+//! - A **variant** is a named list of changes in the file. An **override** is a change by `--set`.
+//! - A `Complaint` is a mistake at a path of the document. It becomes a `Problem`, the message for
+//!   the user, when its position is resolved.
+//!
+//! # Stages
+//!
+//! 1. `Registry::load` finds the text. `Registry::parse` parses it, and converts format 1.
+//! 2. `short` expands the short form, and `spellings` replaces the options of real systems.
+//! 3. `Scenario::typed` deserializes the document, and `rules` checks limits, times and names.
+//!
+//! A variant or an override edits the document (`set`), and repeats 2 and 3.
+//!
+//! # What always holds
+//!
+//! - A changed scenario passes the same checks as a written one.
+//! - Code after stage 2 sees only the long form of the current format.
+//! - A `Scenario` can still be invalid for its protocols. `run::prepare` checks their settings and
+//!   names, one system at a time.
+//!
+//! # Order of reading
+//!
+//! Follow the stages from `Registry::load` below, then read `rules`, `set` and `short`. `examples`,
+//! `further` and `overrides` only improve the messages for an invalid file.
 
 mod charts;
 mod examples;

@@ -1,5 +1,33 @@
 //! Failure files: a run that violates an invariant, in a form that stays reproducible when the code
 //! changes. Only delays are drawn from the seed; all else is listed step by step.
+//!
+//! # Terms
+//!
+//! - A `Failure` is a complete scenario, a seed, and the name of the violated invariant.
+//! - A run is **concrete** if its random faults and operations are listed. It is **pinned** if its
+//!   conditions are also replaced by times, and its selectors by nodes.
+//! - A **nearby** run has another seed, or shifted steps and operations.
+//! - The **origin** is the scenario file in which the failure was found.
+//!
+//! # Stages
+//!
+//! 1. `Failure::of` makes a failing seed concrete (`without_chance`) and pins it (`pinned`). A run
+//!    that is too large for either stays as it is.
+//! 2. `shrink` removes the settings, steps, operations and nodes that the violation does not need.
+//! 3. `Failure::text` returns the file, and `Failure::load` reads it, possibly in a later release.
+//! 4. `recheck` decides whether the bug is still there, and `regression` makes a test of that.
+//!
+//! # What always holds
+//!
+//! - A pinned or smaller run replaces a failure only after it has been run and shown the violation.
+//! - A replay without the violation does not prove a fix, since any change of the code can shift
+//!   the timing. Nearby runs are searched first (`nearby`, `search`).
+//!
+//! # Order of reading
+//!
+//! Read `Failure` below, then the files in the order of the stages. Two files stand apart:
+//! `mutants` searches for a failure of each mutant, and `why` estimates when a violation became
+//! inevitable.
 
 mod allowed;
 mod defaults;

@@ -1,4 +1,29 @@
 //! The shape of a scenario file.
+//!
+//! A type whose name ends in `File` is one part of the JSON: `StepFile` is an entry of `steps`. The
+//! *format* is the version of that shape. These types describe the *long form* of format 2, in
+//! which all shorthands are expanded.
+//!
+//! # Stages
+//!
+//! 1. `formats` identifies the format. `upgrade` converts format 1, with the tables of `renamed`
+//!    and `old_defaults`.
+//! 2. The module `check` expands the short form, deserializes a `ScenarioFile`, and validates it.
+//! 3. The module `run` converts it to the types of the engine. `concrete` goes the other way, so
+//!    that random faults can be saved as steps.
+//!
+//! # What must always hold
+//!
+//! - No type here is generic over a protocol. Settings stay JSON and names stay text until stage 3.
+//! - An unknown field is an error, so that a misspelled one is not ignored.
+//! - Files of earlier releases stay readable.
+//! - The doc comments of fields are written for users: the JSON Schema and the reference are
+//!   generated from them. Run `.ci/generate` after changing one.
+//!
+//! # Order of reading
+//!
+//! Read `scenario` beside a file of `scenarios/catalog/`, then `step`, `chaos` and `expect`.
+//! `bounds` has the limits. `figure`, `chart` and `chart_figure` describe what is drawn.
 
 mod bounds;
 mod chaos;

@@ -1,4 +1,16 @@
-//! One file a command.
+//! The commands, each in a file or folder of its name.
+//!
+//! A command is a function `answer` from its arguments to an `Answer` or a `Problem`. It loads and
+//! checks its input, calls the libraries, writes its files, and returns its text. It never writes
+//! to stdout itself.
+//!
+//! The private modules are no commands, but the stages of *sweeps*, which run many seeds:
+//!
+//! 1. `plan` checks and runs the sweeps.
+//! 2. `summaries` and `sweep_report` write their results, and `vary` compares varied values.
+//! 3. `verdict` reduces them to one result.
+//!
+//! Read `new` as a small command, then `run`, then `sweep` with `plan`.
 
 #[cfg(unix)]
 pub(crate) mod assignment;

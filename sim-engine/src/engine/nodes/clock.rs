@@ -57,7 +57,7 @@ impl<N: Node> Simulation<N> {
         let is_replaced = |open: ClockChange| is_clear || open.kind() == change.kind();
         let ended = self.close_clock_changes(id, cause, &|open, _| is_replaced(open));
         let now = self.now;
-        change_to(&mut self.rare(id).clock, now, change);
+        change_to(&mut self.fault_state(id).clock, now, change);
         for (ended, event) in &ended {
             self.declare_clocks(id, *ended, *event);
         }
@@ -67,14 +67,14 @@ impl<N: Node> Simulation<N> {
         let event = self.next_id();
         record!(self, event, id, Some(cause), EventKind::FaultBegan(view(id, change)));
         self.declare_clocks(id, change, event);
-        self.rare(id).clock_changes.push((change, event));
+        self.fault_state(id).clock_changes.push((change, event));
         0
     }
 
     /// Declares the begin or the end of a change, with what the clocks show now.
     fn declare_clocks(&mut self, id: NodeId, change: ClockChange, event: EventId) {
         let now = self.now;
-        let clock = self.rare(id).clock.observed();
+        let clock = self.fault_state(id).clock.observed();
         declare!(self, event, {
             let mut meanings = change.meanings();
             meanings.push(Meaning::Clocks {
@@ -97,10 +97,10 @@ impl<N: Node> Simulation<N> {
         let now = self.now;
         let mut n = 0;
         for (change, event) in self.close_clock_changes(id, cause, &fits) {
-            let rare = self.rare(id);
-            let is_last = rare.clock_changes.is_empty();
+            let faults = self.fault_state(id);
+            let is_last = faults.clock_changes.is_empty();
             let undone = if is_last { ClockChange::Clear } else { undo(change) };
-            change_to(&mut rare.clock, now, undone);
+            change_to(&mut faults.clock, now, undone);
             self.declare_clocks(id, change, event);
             n += 1;
         }
@@ -114,13 +114,13 @@ impl<N: Node> Simulation<N> {
         cause: EventId,
         fits: &dyn Fn(ClockChange, EventId) -> bool,
     ) -> Vec<(ClockChange, EventId)> {
-        let open = std::mem::take(&mut self.rare(id).clock_changes);
+        let open = std::mem::take(&mut self.fault_state(id).clock_changes);
         let (ended, open): (Vec<_>, Vec<_>) =
             open.into_iter().partition(|(change, began)| fits(*change, *began));
-        self.rare(id).clock_changes = open;
+        self.fault_state(id).clock_changes = open;
         let mut ends = Vec::new();
         for (ended, began) in &ended {
-            self.rare(id).clock_fault_ended = Some(self.now);
+            self.fault_state(id).clock_fault_ended = Some(self.now);
             self.meter.note_change(self.now);
             let event = self.next_id();
             let began = *began;
@@ -139,7 +139,7 @@ impl<N: Node> Simulation<N> {
         id: NodeId,
         length: Duration,
     ) -> Duration {
-        let real = self.rare(id).clock.real(length);
+        let real = self.fault_state(id).clock.real(length);
         if real != length {
             self.plan.injected_faults.record_effect("clock-drift");
         }
@@ -148,9 +148,9 @@ impl<N: Node> Simulation<N> {
 
     /// Counts a step in which the node read a wrong time.
     pub(super) fn count_clock_faults(&mut self, id: NodeId) {
-        let Some(rare) = &self.hosts[id.index()].rare else { return };
-        if rare.clock.take_was_wrong() {
-            for (change, _) in &rare.clock_changes {
+        let Some(faults) = &self.hosts[id.index()].fault_state else { return };
+        if faults.clock.take_was_wrong() {
+            for (change, _) in &faults.clock_changes {
                 self.plan.injected_faults.record_effect(change.kind());
             }
         }

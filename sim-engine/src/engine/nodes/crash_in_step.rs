@@ -33,7 +33,7 @@ impl<N: Node> Simulation<N> {
             let CrashInStep { of, on, after, .. } = fault.clone();
             let pending_crash =
                 PendingCrash { of, on, after, lost: 0, began, is_intercepted: false };
-            self.rare(*id).pending_crash = Some(pending_crash);
+            self.fault_state(*id).pending_crash = Some(pending_crash);
         }
     }
 
@@ -43,9 +43,9 @@ impl<N: Node> Simulation<N> {
         id: NodeId,
         fits: &dyn Fn(EventId) -> bool,
     ) -> bool {
-        let rare = self.hosts[id.index()].rare.as_mut();
-        rare.is_some_and(|rare| {
-            rare.pending_crash.take_if(|pending_crash| fits(pending_crash.began)).is_some()
+        let faults = self.hosts[id.index()].fault_state.as_mut();
+        faults.is_some_and(|faults| {
+            faults.pending_crash.take_if(|pending_crash| fits(pending_crash.began)).is_some()
         })
     }
 
@@ -56,8 +56,10 @@ impl<N: Node> Simulation<N> {
         if self.plan.interceptions.is_active && self.hosts[id.index()].node.is_some() {
             self.count_step(id, event_name(event));
         }
-        let pending_crash =
-            self.hosts[id.index()].rare.as_ref().and_then(|rare| rare.pending_crash.as_ref());
+        let pending_crash = self.hosts[id.index()]
+            .fault_state
+            .as_ref()
+            .and_then(|faults| faults.pending_crash.as_ref());
         pending_crash.is_some_and(|pending_crash| {
             pending_crash.on.as_ref().is_none_or(|on| on == event_name(event))
         })
@@ -70,7 +72,7 @@ impl<N: Node> Simulation<N> {
         {
             let on = Some(name.to_owned());
             let crash = PendingCrash { of, on, after, lost, began, is_intercepted: true };
-            self.rare(id).pending_crash = Some(crash);
+            self.fault_state(id).pending_crash = Some(crash);
         }
     }
 
@@ -124,7 +126,7 @@ impl<N: Node> Simulation<N> {
     /// Returns true if it crashed.
     #[cold]
     #[inline(never)]
-    pub(in crate::engine) fn finish_rare_step(
+    pub(in crate::engine) fn finish_step_under_faults(
         &mut self,
         id: NodeId,
         cause: EventId,
@@ -134,8 +136,8 @@ impl<N: Node> Simulation<N> {
         if self.plan.interceptions.watch_of_step().is_some() {
             self.list_crash_points(&self.crash_points(id));
         }
-        let rare = self.hosts[id.index()].rare.as_ref();
-        match rare.and_then(|rare| rare.pending_crash.clone()) {
+        let faults = self.hosts[id.index()].fault_state.as_ref();
+        match faults.and_then(|faults| faults.pending_crash.clone()) {
             Some(pending_crash) if can_crash_in => {
                 self.apply_effects_until_crash(id, cause, &pending_crash)
             }
@@ -151,8 +153,8 @@ impl<N: Node> Simulation<N> {
         if self.plan.interceptions.is_active {
             self.count_sync(id);
         }
-        let Some(rare) = &self.hosts[id.index()].rare else { return false };
-        let Some(pending_crash) = rare.pending_crash.clone() else { return false };
+        let Some(faults) = &self.hosts[id.index()].fault_state else { return false };
+        let Some(pending_crash) = faults.pending_crash.clone() else { return false };
         let left = usize::try_from(pending_crash.after).unwrap_or(usize::MAX);
         let counted = self.observable_after_sync(id);
         if pending_crash.on.as_deref() != Some("synced")
@@ -161,7 +163,7 @@ impl<N: Node> Simulation<N> {
         {
             return false;
         }
-        self.rare(id).pending_crash = None;
+        self.fault_state(id).pending_crash = None;
         // Up to the first observable effect that exceeds the limit.
         for _ in 0..counted.get(left).copied().unwrap_or(usize::MAX) {
             let Some((cause, effect)) = self.hosts[id.index()].disk.release() else { break };
@@ -237,8 +239,8 @@ impl<N: Node> Simulation<N> {
             self.rng[id.index()] = rng;
         }
         let host = &mut self.hosts[id.index()];
-        if let Some(rare) = &mut host.rare {
-            rare.pending_crash = None;
+        if let Some(faults) = &mut host.fault_state {
+            faults.pending_crash = None;
         }
         // Hide the memory: changes after the crash point never happened.
         let node = host.node.take();

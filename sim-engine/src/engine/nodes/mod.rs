@@ -26,8 +26,8 @@ use processor::Processor;
 #[derive(Clone, Debug)]
 #[repr(C)]
 pub(crate) struct Host<N: Node> {
-    /// State that few nodes need.
-    pub(crate) rare: Option<Box<Rare<N>>>,
+    /// `None` for most nodes, whose steps then skip all checks for these faults.
+    pub(crate) fault_state: Option<Box<FaultState<N>>>,
     pub(crate) standing: Option<Standing>,
     /// The number of crashes so far.
     pub(crate) incarnation: u32,
@@ -76,9 +76,10 @@ impl NodeRngs {
     }
 }
 
-/// Processor, clock and pending crash of a node that has had such faults.
+/// Processor, clock and pending crash of a node that has had such faults. Interceptions and
+/// shortened timers also create it, since only nodes that have it are checked for them.
 #[derive(Clone, Debug)]
-pub(crate) struct Rare<N: Node> {
+pub(crate) struct FaultState<N: Node> {
     pub(super) processor: Processor<N>,
     pub(crate) clock: Clock,
     /// The active changes of the clock, at most one of each kind.
@@ -88,7 +89,7 @@ pub(crate) struct Rare<N: Node> {
     pub(super) pending_crash: Option<PendingCrash>,
 }
 
-impl<N: Node> Rare<N> {
+impl<N: Node> FaultState<N> {
     pub(super) fn new(seed: u64, id: NodeId) -> Box<Self> {
         Box::new(Self {
             processor: Processor::new(seed, id),
@@ -145,13 +146,15 @@ impl<N: Node> Nodes<N> for Vec<Host<N>> {
         let host = &self[id.index()];
         host.node.is_some()
             && host.condition.as_ref().is_none_or(|condition| condition.is_over())
-            && host.rare.as_ref().is_none_or(|rare| rare.is_as_usual())
+            && host.fault_state.as_ref().is_none_or(|faults| faults.is_as_usual())
     }
 
     fn machine(&self, id: NodeId, now: Instant) -> MachineTimes {
         let host = &self[id.index()];
-        let mut machine =
-            host.rare.as_ref().map_or(MachineTimes::faultless(now), |rare| rare.machine(now));
+        let mut machine = host
+            .fault_state
+            .as_ref()
+            .map_or(MachineTimes::faultless(now), |faults| faults.machine(now));
         if let Some(disk) = &host.condition {
             machine.last_disk_fault = if disk.is_over() { disk.last_ended } else { Some(now) };
             machine.last_disk_error = disk.last_error;
@@ -172,8 +175,8 @@ pub(crate) struct OperationQueue {
 impl<N: Node> Host<N> {
     /// Replaces the random streams of a slow processor and a faulty disk.
     pub(super) fn reseed(&mut self, node: u16, rng_set: &RngSet) {
-        if let Some(rare) = &mut self.rare {
-            rare.processor.rng = rng_set.stream(RngPurpose::Processor, node);
+        if let Some(faults) = &mut self.fault_state {
+            faults.processor.rng = rng_set.stream(RngPurpose::Processor, node);
         }
         if let Some(condition) = &mut self.condition {
             condition.rng = rng_set.stream(RngPurpose::Damage, node);
@@ -183,7 +186,7 @@ impl<N: Node> Host<N> {
     pub(crate) fn new(durable: N::Durable) -> Self {
         Self {
             node: None,
-            rare: None,
+            fault_state: None,
             disk: Disk::new(durable),
             sync_due: Instant::NEVER,
             sync_began: Instant::NEVER,
@@ -207,7 +210,7 @@ impl<N: Node> Host<N> {
 
     /// The memory of a node that is up, running or suspended.
     pub(crate) fn memory(&self) -> Option<&N> {
-        self.node.as_ref().or_else(|| self.rare.as_ref()?.processor.suspended.as_ref())
+        self.node.as_ref().or_else(|| self.fault_state.as_ref()?.processor.suspended.as_ref())
     }
 
     /// False while it is down or not yet started.
@@ -217,7 +220,8 @@ impl<N: Node> Host<N> {
 
     /// Removes the memory. Returns false if the node was down.
     pub(super) fn forget(&mut self) -> bool {
-        let suspended = self.rare.as_mut().and_then(|rare| rare.processor.suspended.take());
+        let suspended =
+            self.fault_state.as_mut().and_then(|faults| faults.processor.suspended.take());
         self.node.take().or(suspended).is_some()
     }
 }

@@ -142,7 +142,7 @@ impl<N: Node> Simulation<N> {
     }
 
     fn processor(&mut self, id: NodeId) -> &mut Processor<N> {
-        &mut self.rare(id).processor
+        &mut self.fault_state(id).processor
     }
 
     fn begin_processor_fault(
@@ -174,18 +174,18 @@ impl<N: Node> Simulation<N> {
     /// Suspends a running node if its processor is paused or slow.
     pub(in crate::engine) fn suspend(&mut self, id: NodeId) {
         let host = &mut self.hosts[id.index()];
-        let Some(rare) = &mut host.rare else { return };
-        if rare.processor.is_impaired() && host.node.is_some() {
-            rare.processor.suspended = host.node.take();
+        let Some(faults) = &mut host.fault_state else { return };
+        if faults.processor.is_impaired() && host.node.is_some() {
+            faults.processor.suspended = host.node.take();
         }
     }
 
     fn unsuspend(&mut self, id: NodeId) {
         let host = &mut self.hosts[id.index()];
-        if let Some(rare) = &mut host.rare
-            && rare.processor.suspended.is_some()
+        if let Some(faults) = &mut host.fault_state
+            && faults.processor.suspended.is_some()
         {
-            host.node = rare.processor.suspended.take();
+            host.node = faults.processor.suspended.take();
         }
     }
 
@@ -258,8 +258,8 @@ impl<N: Node> Simulation<N> {
 
     /// Defers an input of a suspended node. Returns false if the node is down.
     pub(in crate::engine) fn defer_input(&mut self, id: NodeId, input: DeferredInput<N>) -> bool {
-        let Some(rare) = &mut self.hosts[id.index()].rare else { return false };
-        let processor = &mut rare.processor;
+        let Some(faults) = &mut self.hosts[id.index()].fault_state else { return false };
+        let processor = &mut faults.processor;
         if processor.suspended.is_none() {
             return false;
         }
@@ -325,10 +325,10 @@ impl<N: Node> Simulation<N> {
     /// Discards the deferred inputs of a crashed node. A crash ends a pause, but not a slow
     /// processor.
     pub(in crate::engine) fn discard_deferred_inputs(&mut self, id: NodeId, cause: EventId) {
-        let Some(rare) = &mut self.hosts[id.index()].rare else { return };
-        rare.processor.done_at = Instant::NEVER;
-        let paused = rare.processor.paused.take();
-        let deferred = std::mem::take(&mut rare.processor.deferred);
+        let Some(faults) = &mut self.hosts[id.index()].fault_state else { return };
+        faults.processor.done_at = Instant::NEVER;
+        let paused = faults.processor.paused.take();
+        let deferred = std::mem::take(&mut faults.processor.deferred);
         for Waiting { input, .. } in deferred {
             match input {
                 DeferredInput::Mail(index) => {

@@ -93,7 +93,7 @@ impl<N: Node> Simulation<N> {
 
     /// Reports the result of a sync to the node and releases the effects that waited for it.
     pub(super) fn deliver_sync_result(&mut self, id: NodeId, event: EventId, result: SyncResult) {
-        if self.hosts[id.index()].rare.is_some() && self.crash_after_sync(id, event) {
+        if self.hosts[id.index()].fault_state.is_some() && self.crash_after_sync(id, event) {
             return;
         }
         while let Some((cause, effect)) = self.hosts[id.index()].disk.release() {

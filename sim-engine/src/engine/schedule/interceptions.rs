@@ -88,7 +88,7 @@ impl<N: Node> Simulation<N> {
     /// Adds a fault. Its time must not have begun.
     pub(in crate::engine) fn intercept(&mut self, interception: Interception) {
         if interception.with.counts_steps() {
-            self.rare(interception.node);
+            self.fault_state(interception.node);
         }
         self.plan.injected_faults.record_injection(KIND, 0);
         self.plan.interceptions.pending.push(interception);
@@ -97,9 +97,9 @@ impl<N: Node> Simulation<N> {
 
     /// Lists the occasions that follow the faults.
     pub(in crate::engine) fn watch(&mut self) {
-        // Only the steps of nodes with rare state are counted, so that other runs need no check.
+        // Only the steps of nodes with a fault state are counted, so that other runs need no check.
         for id in self.node_list.ids() {
-            self.rare(id);
+            self.fault_state(id);
         }
         self.plan.interceptions.watch = Some(Box::default());
         self.plan.interceptions.is_active = true;

@@ -92,9 +92,9 @@ impl<N: Node> Simulation<N> {
         cause: EventId,
         fits: &dyn Fn(EventId) -> bool,
     ) -> u64 {
-        let Some(rare) = &self.hosts[id.index()].rare else { return 0 };
-        let paused = rare.processor.paused_by();
-        let slow = rare.processor.slowed_by();
+        let Some(faults) = &self.hosts[id.index()].fault_state else { return 0 };
+        let paused = faults.processor.paused_by();
+        let slow = faults.processor.slowed_by();
         // The clock first, because a resumed node reads it.
         let mut ended = self.end_clock_changes(id, cause, &|_, began| fits(began));
         if paused.is_some_and(fits) {

@@ -18,17 +18,17 @@ impl<N: Node> Simulation<N> {
                 self.set_timer(node, cause, timer, limit.span);
             }
         }
-        // Only nodes with rare state look for limits, so that other runs need no check.
+        // Only nodes with a fault state look for limits, so that other runs need no check.
         for node in self.node_list.ids().collect::<Vec<_>>() {
-            self.rare(node);
+            self.fault_state(node);
         }
         self.plan.timer_limits.push(limit);
     }
 
-    /// The true duration of a timer of a node with rare state.
+    /// The true duration of a timer of a node with a fault state.
     #[cold]
     #[inline(never)]
-    pub(in crate::engine) fn rare_timer_duration(
+    pub(in crate::engine) fn timer_duration_under_faults(
         &mut self,
         node: NodeId,
         timer: N::Timer,

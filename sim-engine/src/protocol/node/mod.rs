@@ -1,4 +1,32 @@
 //! The trait [`Node`], which a protocol implements, and the traits of its associated types.
+//!
+//! # Terms
+//!
+//! - An **event** is an input of a node, and an **effect** an action that the node requests.
+//! - A **datagram** can be lost, duplicated or reordered. A **link** delivers in order, like TCP.
+//! - A **fact** is a node's report about itself, like a line in its log.
+//! - The **standing** is its current role and epoch, and the **view** its state for figures.
+//! - An **incarnation** lasts from a boot to the next crash.
+//!
+//! # Stages of an incarnation
+//!
+//! 1. `Node::boot` builds the node from its `Durable` state. It has no effects.
+//! 2. The first step receives `Event::Started`, and can set timers and send messages.
+//! 3. Each further input is one step, after which the engine reads the standing.
+//! 4. A crash discards the node, its timers and the effects that wait for its disk.
+//!
+//! # What must always hold
+//!
+//! - A step depends only on the node, the event and the `StepContext`.
+//! - Only what was persisted survives a crash. A node therefore persists a change *before* it sends
+//!   a message that relies on it; the engine holds that message until the write is synced.
+//! - `view`, `variables` and `meanings` only describe. Runs without a trace do not need them.
+//!
+//! # Order of reading
+//!
+//! Read `Node` and `Event` below, then `effects`, `context` and `durable`. `links` adds
+//! connections. `operation`, `history` and `outage` describe what clients request and experience.
+//! `view`, `meaning` and `story` declare what figures show.
 
 mod clock;
 mod context;
@@ -320,6 +348,22 @@ pub trait Fact: Data {
         None
     }
     /// Returns the importance for captions, from 0 to 100.
+    ///
+    /// A story ranks facts by a score that starts at their weight. It rises during a fault, and
+    /// falls before the first fault and with each repetition. A fact usually needs a score of 30 to
+    /// be told, and 55 in a script if the protocol has usual stories and none contains it.
+    ///
+    /// Reports also compare the weight itself with these thresholds:
+    ///
+    /// | from | the fact |
+    /// |---|---|
+    /// | 1 | can have its caption in a story and in the player |
+    /// | 11 | counts as a change, so the figure of a script does not end before it |
+    /// | 50 | can have its caption in a row of a failure |
+    /// | 60 | is a decision, for which a failure can get a row; a main event in the laboratory |
+    /// | 60 | counts in the choice of the part of a long run that is drawn |
+    /// | 70 | loses less by repetition; if it is a server's reply, it is listed as a refusal |
+    /// | 78 | can be told as the decision by which acknowledged writes were lost |
     fn weight(&self) -> u8;
     /// Returns the caption; required from weight 60 on.
     fn caption(&self) -> Option<Caption>;

@@ -1,4 +1,33 @@
-//! Redis and Valkey: with Sentinels, as a cluster, or with replication alone.
+//! Reads deployments of Redis and Valkey: with Sentinels, as a cluster, or with replication alone.
+//!
+//! A file of Redis often lacks the address of its own process, and several files can describe the
+//! same process. Most of this module therefore matches files with processes.
+//!
+//! # Terms
+//!
+//! - A **source** is what one file or output says. Its **owner** is the process that it comes from,
+//!   and a **peer** is another process that it names.
+//! - A **monitor** is a master as one Sentinel has it. A **table** lists the nodes of a cluster.
+//! - A **fragment** is a part of a configuration, without a directive that identifies a process.
+//! - A **seed** is here a `sentinel.conf` that only started a deployment.
+//!
+//! # Stages
+//!
+//! 1. `conf`, `info`, `nodes`, `check` and `reply` parse the sections of the input into sources.
+//! 2. `names` gives each process one address, and `seed` removes the outdated files.
+//! 3. `owner` attributes the sources to processes. Only where evidence is lacking, `guess` does.
+//! 4. `cluster`, `sentinel` and `replication` build the systems, in this order: plain replication
+//!    gets the servers that are left. `configure_servers` gives the servers their settings.
+//!
+//! # What must always hold
+//!
+//! - Only the input is read: an `include` opens no other file.
+//! - No message quotes a line or an unvalidated value, which could contain a password.
+//! - The processes of a system are sorted by address.
+//!
+//! # Order of reading
+//!
+//! Read `systems` below, then `source`, `conf`, `owner` and `sentinel`.
 
 mod access;
 mod check;

@@ -19,7 +19,7 @@ use super::connection::Mishap;
 use super::gaps::Cause;
 use super::snapshot::{Duty, Group, Member, Snapshot, State};
 use super::target::Target;
-use super::{Obstacle, version_number};
+use super::{WriteBlocker, version_number};
 use crate::deployment::{Address, Kind};
 use crate::read::is_of_sentinel;
 use logins::Numbers;
@@ -260,12 +260,12 @@ impl Describer<'_> {
         member.rejects_user = reading.rejects_user;
         member.has_renamed_commands = reading.has_renamed_commands;
         member.logins = self.numbers.logins(reading);
-        member.obstacle = reading.write_obstacle();
+        member.write_blocker = reading.write_blocker();
         if kind == Kind::Sentinel {
             let promotion = Promotion::of(reading, self.survey.watchers(address));
             member.shows_sentinel_rights = promotion != Promotion::Unknown;
             if let Promotion::Lacks(right) = promotion {
-                member.obstacle = Some(Obstacle::Acl(right));
+                member.write_blocker = Some(WriteBlocker::Acl(right));
             }
         }
         if let Some(config) = &reading.config {
@@ -303,7 +303,7 @@ impl Describer<'_> {
         let (version, product) = oldest.expect("a survey begins with an answer");
         let masters = members.iter().filter(|member| matches!(member.role, Duty::Master { .. }));
         let mut addresses = masters.filter_map(|it| crate::read::valid_address(&it.address));
-        let refuses_writes = |reading: &Reading| reading.write_obstacle().is_some();
+        let refuses_writes = |reading: &Reading| reading.write_blocker().is_some();
         let is_stopped =
             addresses.any(|master| self.survey.reading(&master).is_ok_and(refuses_writes));
         let product = product.to_owned();

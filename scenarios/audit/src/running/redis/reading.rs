@@ -8,7 +8,7 @@ use super::nodes::Node;
 use crate::deployment::Address;
 use crate::running::connection::Mishap;
 use crate::running::target::Target;
-use crate::running::{Obstacle, reported_address};
+use crate::running::{WriteBlocker, reported_address};
 
 /// Sentinels announce themselves on this channel of each server that they monitor.
 const HELLO: &str = "__sentinel__:hello";
@@ -206,7 +206,7 @@ impl Reading {
     }
 
     /// Why it replies `OOM` or `MISCONF` to a write as a master (`processCommand` in `server.c`).
-    pub(super) fn write_obstacle(&self) -> Option<Obstacle> {
+    pub(super) fn write_blocker(&self) -> Option<WriteBlocker> {
         let bytes = |name: &str| self.field(name).parse::<u64>().unwrap_or(0);
         let counted = bytes("used_memory").saturating_sub(bytes("mem_not_counted_for_evict"));
         // The policies `volatile-…` evict only keys with an expiry.
@@ -227,9 +227,9 @@ impl Reading {
         let cannot_append =
             self.field("aof_enabled") == "1" && self.field("aof_last_write_status") == "err";
         if is_full {
-            Some(Obstacle::Memory)
+            Some(WriteBlocker::Memory)
         } else if cannot_save || cannot_append {
-            Some(Obstacle::Disk)
+            Some(WriteBlocker::Disk)
         } else {
             None
         }

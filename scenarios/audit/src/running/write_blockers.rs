@@ -6,17 +6,18 @@ use super::redis::Right;
 use super::snapshot::Member;
 use crate::deployment::{Address, Kind, Process, System};
 
+/// Why a replica would take no writes as a master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Obstacle {
+pub(crate) enum WriteBlocker {
     Memory,
     Disk,
     /// The user of the Sentinels lacks this right.
     Acl(Right),
 }
 
-impl Obstacle {
-    /// In the model of a cluster, this option stands in for an obstacle.
+impl WriteBlocker {
+    /// In the model of a cluster, this option stands in for a write blocker.
     pub(crate) const CLUSTER_OPTION: &str = "cluster-replica-no-failover";
 
     /// The unfit replica that a failover can choose instead of `process`, or that one itself.
@@ -29,7 +30,7 @@ impl Obstacle {
         // A master can return as a replica of its group.
         let master = process.master().unwrap_or(&process.address);
         system.processes.iter().find(|replica| {
-            replica.obstacle.is_some()
+            replica.write_blocker.is_some()
                 && replica.master() == Some(master)
                 && priority(system.kind, replica).is_some_and(|other| other <= own)
                 && is_available(replica)
@@ -66,7 +67,7 @@ pub(super) fn priority(kind: Kind, replica: &Process) -> Option<u64> {
 }
 
 pub(super) fn configured_priority(kind: Kind, replica: &Process) -> Option<u64> {
-    let abstains = replica.settings.get(Obstacle::CLUSTER_OPTION).is_some_and(|it| it == "yes");
+    let abstains = replica.settings.get(WriteBlocker::CLUSTER_OPTION).is_some_and(|it| it == "yes");
     if kind == Kind::Replication || abstains {
         return None;
     }
@@ -76,15 +77,15 @@ pub(super) fn configured_priority(kind: Kind, replica: &Process) -> Option<u64> 
     Some(replica.number("replica-priority").unwrap_or(100)).filter(|number| *number > 0)
 }
 
-/// Gives the replicas the obstacles of their members, and warns of those that can be chosen.
+/// Gives the replicas the blockers of their members, and warns of those that can be chosen.
 pub(super) fn mark(system: &mut System, members: &[Member]) -> Vec<String> {
     let mut warnings = Vec::new();
     for (process, member) in system.processes.iter_mut().zip(members) {
-        process.obstacle = process.master().and(member.obstacle);
-        if let Some(obstacle) = process.obstacle
+        process.write_blocker = process.master().and(member.write_blocker);
+        if let Some(blocker) = process.write_blocker
             && priority(system.kind, process).is_some()
         {
-            warnings.push(obstacle.warning(&process.address));
+            warnings.push(blocker.warning(&process.address));
         }
     }
     warnings
