@@ -52,7 +52,7 @@ this.event = run.eventAt(lab.time);
     return [
       ...(run.data.clients.includes(name) ? first.reverse() : first),
       menuRow("", this.ownMoves(name)),
-menuRow(WORDS.actions.fire, timers),
+      menuRow(WORDS.actions.fire, timers),
       menuRow(WORDS.actions.cut, links("cut")),
       menuRow(WORDS.actions.heal, links("heal")),
       menuRow("", this.partitions(name)),
@@ -63,13 +63,14 @@ menuRow(WORDS.actions.fire, timers),
   /** What only this system offers, such as a promotion. @param {string} name */
   ownMoves(name) {
     const { nodes, kinds } = this.run.data;
-    const ofKind = this.moves.filter(({ on }) => on === kinds[nodes.indexOf(name)]);
+    const selectors = [kinds[nodes.indexOf(name)], tokenClass(this.state, name)];
+    const ofKind = this.moves.filter(({ on }) => selectors.includes(on));
     // A command that names a node is for the others.
     const fitting = ofKind.filter(({ value }) => !operationText(value).split(" ").includes(name));
     return fitting.map(({ kind, value, text }) => this.item(kind, [name, writeOperation(value)], inLanguage(text)));
   }
 
-/** @param {string} name */
+  /** @param {string} name */
   ofProcess(name) {
     const up = ["crash", isPaused(this.state.faults, name) ? "resume" : "pause"];
     const kinds = { absent: ["start"], down: ["restart"], up };

@@ -3,7 +3,7 @@
 /** No reader writes this value. */
 const PROBE = { write: { key: "x", value: 999_983 } };
 /** A request that takes more message delays than these is slow. */
-const PROMPT_DELAYS = 20;
+const PROMPT_DELAYS = 12;
 /** A probe has as long as the laboratory plays in this many quiet seconds. */
 const PROBE_PACES = 60;
 /** The milliseconds that a task waits, so that a click is simulated first. */
@@ -66,15 +66,21 @@ class ServiceProbe {
     const { service } = await engine.ask({ probe: { ...request, steps, past: time + PROBE_PACES * pace } });
 
     const words = WORDS.lab.service;
-    const why = service?.why ?? service?.error ?? words.noReply;
+    const why = service?.why?.replace(/\.$/, "");
     if (!service?.isServed) {
+      const { nodes, faults } = run.stateAfter(run.eventAt(time));
+      const hasFault = faults.size > 0 || Object.values(nodes).some((it) => it.process === "down");
+      // Without a fault, the reply says more than what the request has waited for.
+      const reason = (hasFault ? why : undefined) ?? service?.error ?? why ?? words.noReply;
+
       const server = serverOf(run, client, time) ?? "";
-      const isDown = run.stateAfter(run.eventAt(time)).nodes[server]?.process === "down";
-      const cause = isDown ? ` (${WORDS.lab.server}: ${fill(WORDS.lab.serverDown, server)})` : "";
-      return html("li", { class: "unserved" }, `✕ ${fill(words.unserved, client, why)}${cause}`);
+      const isUntold = nodes[server]?.process === "down" && !reason.split(/\W/).includes(server);
+      const cause = isUntold ? ` (${WORDS.lab.server}: ${fill(WORDS.lab.serverDown, server)})` : "";
+      return html("li", { class: "unserved" }, `✕ ${fill(words.unserved, client, reason)}${cause}`);
     }
-    if (!service.why || service.end - time <= PROMPT_DELAYS * run.usualDelay) return html("li", {}, `✓ ${fill(words.served, client)}`);
-    return html("li", { class: "slow" }, `… ${fill(words.slow, client, clockText(service.end), why)}`);
+    if (service.end - time <= PROMPT_DELAYS * run.usualDelay) return html("li", {}, `✓ ${fill(words.served, client)}`);
+    const wait = fill(why ? words.slow : words.late, client, clockText(service.end), why ?? "");
+    return html("li", { class: "slow" }, `… ${wait}`);
   }
 }
 

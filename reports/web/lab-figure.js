@@ -11,11 +11,11 @@ class FigureEditor {
   /** The fields that the reader has changed. @type {Record<string, unknown>} */
   figure = {};
 
-  /** @param {FigureBlock} block @param {() => unknown} redraw */
-  constructor(block, redraw) {
+  /** @param {FigureBlock} block @param {string} svg @param {() => unknown} redraw */
+  constructor(block, svg, redraw) {
     this.redraw = redraw;
     this.element = html("details", { id: "figureEditor" }, html("summary", {}, WORDS.lab.figure.title),
-      this.view(block), this.lanes(block), this.window(block), this.captions(block));
+      this.view(block), this.lanes(block, svg), this.window(block), this.captions(block));
   }
 
   /** @param {"view" | "lanes" | "window" | "captions"} field @param {(Node | string)[]} controls @param {() => unknown} value */
@@ -36,9 +36,10 @@ class FigureEditor {
     return this.group("view", [list], () => list.value);
   }
 
-  /** @param {FigureBlock} block */
-  lanes({ nodes }) {
-    const boxes = nodes.map((name) => checkbox(name, true));
+  /** @param {FigureBlock} block @param {string} svg */
+  lanes({ nodes }, svg) {
+    const drawing = new DOMParser().parseFromString(svg, "image/svg+xml");
+    const boxes = nodes.map((name) => checkbox(name, !!drawing.getElementById(`fig-lane-${name}`)));
     const labels = nodes.map((name, index) => html("label", {}, boxes[index], name));
     return this.group("lanes", labels, () => nodes.filter((_, index) => boxes[index].checked));
   }

@@ -48,21 +48,21 @@ async function appendFiles(parent, { answer, request, run }, address) {
     files.replaceChildren(isEdited ? "" : source);
     try {
       const { figure, block } = await engine.ask({ figure: { scenario, lang: request.lang } });
-      if (number !== drawings) return block;
+      if (number !== drawings) return { figure, block };
       const save = downloadLink("figure.svg", "image/svg+xml", figure);
       files.replaceChildren(source, save);
       preview.replaceChildren(html("img", { src: save.href, alt: run.data.title }));
-      return block;
+      return { figure, block };
     } catch (error) {
       if (number === drawings) preview.textContent = /** @type {Error} */ (error).message;
       return null;
     }
   };
 
-  const block = await draw({});
-  if (!block) return;
+  const first = await draw({});
+  if (!first?.block) return;
   /** @type {FigureEditor} */
-  const editor = new FigureEditor(block, () => draw(editor.figure));
+  const editor = new FigureEditor(first.block, first.figure, () => draw(editor.figure));
   preview.before(editor.element);
 }
 

@@ -4,16 +4,20 @@
 const UNTOLD = ["drop", "fire", "start", "admin"];
 /** A fact of this weight is a main event. */
 const MAIN_WEIGHT = 60;
-/** What repeats within this many message delays is one main event. */
+/** The time rests at a fact of this weight, but only at the first of its kind after each change. */
+const REST_WEIGHT = 75;
+/** Each fact of this weight is told, such as a second leader. */
+const DECISIVE_WEIGHT = 85;
+/** Any other that repeats within this many message delays is one main event. */
 const ECHO_DELAYS = 5;
 /** The seconds that the time rests at a main event. */
 const REST_SECONDS = 1;
 /** A silence hurries after `delays` message delays, and grows e-fold in `seconds`. After so many
  * `paces` nothing more is expected, and the time returns to its usual pace. */
-const HURRY = { delays: 6, seconds: 0.6, paces: 80 };
+const HURRY = { delays: 4, seconds: 0.45, paces: 80 };
 
 /** In the order of time. @param {Experiment} experiment @returns {News[]} */
-function newsOf({ run, changes }) {
+function newsOf({ run, changes, answer, origin }) {
   const told = (run.data.told ?? []).toSorted((one, other) => one.id - other.id);
   /** @type {News[]} */
   const news = [];
@@ -21,6 +25,8 @@ function newsOf({ run, changes }) {
   const lastTimes = new Map();
   /** @type {Map<string, string>} */
   const requests = new Map();
+  /** The facts since the last request or fault. @type {Set<string>} */
+  const known = new Set();
 
   for (const { at, kind, node, values, fact = "", weight = MAIN_WEIGHT } of told) {
     // A partition that replaces another one is no healing.
@@ -33,21 +39,33 @@ function newsOf({ run, changes }) {
 
     const isEcho = at - (lastTimes.get(fact) ?? -Infinity) < ECHO_DELAYS * run.usualDelay;
     if (fact && weight >= MAIN_WEIGHT) lastTimes.set(fact, at);
-    news.push({ at, kind, text, isMain: weight >= MAIN_WEIGHT && !isEcho });
+    const isMain = weight >= (isEcho ? DECISIVE_WEIGHT : MAIN_WEIGHT);
+    const rests = !fact || (weight >= REST_WEIGHT && !known.has(fact));
+    news.push({ at, kind, text, isMain, rests: isMain && rests });
+
+    if (!fact) known.clear();
+    else if (rests) known.add(fact);
   }
 
   for (const fault of changes.faults.filter(({ kind }) => UNTOLD.includes(kind))) {
-    news.push({ at: fault.at, kind: "fault", text: faultText(fault, run), isMain: true });
+    news.push({ at: fault.at, kind: "fault", text: faultText(fault, run), isMain: true, rests: true });
+  }
+
+  const promised = origin.system?.promises.flatMap(({ invariants }) => invariants) ?? [];
+  for (const { name, violation } of answer.guarantees) {
+    if (!violation || !promised.includes(name)) continue;
+    const text = violation.why.replaceAll("`", "");
+    news.push({ at: violation.at, kind: "violated", text, isMain: true, rests: true });
   }
   return news.sort((one, other) => one.at - other.at);
 }
 
-/** The time after playing for a while. It never passes a main event.
+/** The time after playing for a while. It never passes an event at which it rests.
  * @param {Experiment} experiment @param {News[]} news @param {number} time @param {number} seconds */
 function paced({ run, origin: { pace = 0 } }, news, time, seconds) {
   let next = advanceAutomatically(run, time, seconds, 0, pace * AUTOMATIC.run);
 
-  const main = news.filter(({ isMain }) => isMain);
+  const main = news.filter(({ rests }) => rests);
   const coming = main.find(({ at }) => at > time)?.at;
   const last = main.findLast(({ at }) => at <= time);
   const silence = time - (last?.at ?? 0);

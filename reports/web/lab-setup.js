@@ -13,7 +13,15 @@ const RULE_SETTINGS = {
     // A write that reads the versions first would need more replicas than its small quorum.
     off: (servers) => ({ write_quorum: servers >> 1, read_quorum: servers - (servers >> 1), versions: "clock" }),
   },
-  "rrep-silent-replica@counted": {
+  "quorum-second-writer@own-counter": {
+    allow: ({ versions }) => versions === "read",
+    on: () => ({ versions: "read" }),
+    note: ({ servers, write_quorum }) => {
+      const needed = +servers - +write_quorum + 1;
+      return needed > +write_quorum ? fill(WORDS.lab.versionQuorum, `${needed}`) : "";
+    },
+  },
+"rrep-silent-replica@counted": {
     allow: ({ min_replicas_to_write }) => +min_replicas_to_write > 0,
     on: () => ({ min_replicas_to_write: 1 }),
     off: () => ({ min_replicas_to_write: 0 }),
@@ -59,7 +67,7 @@ class Setup {
     const isOfRun = ["seed", "time", "if"].some((name) => query.has(name));
     this.furtherClients = query.has("clients") || !isOfRun ? system.furtherClients ?? [] : [];
 
-this.seed = /^\d{1,6}$/.test(query.get("seed") ?? "") ? Number(query.get("seed")) : 1;
+    this.seed = /^\d{1,6}$/.test(query.get("seed") ?? "") ? Number(query.get("seed")) : 1;
     const usual = system.nodes.find(({ count }) => count)?.count ?? 0;
     this.count = setting("servers", system.counts, usual, query, WORDS.lab.counted[system.counted]);
     this.delay = setting("delay", DELAYS, system.delay, query, WORDS.lab.delay);
@@ -138,11 +146,15 @@ this.seed = /^\d{1,6}$/.test(query.get("seed") ?? "") ? Number(query.get("seed")
 
   /** What the nodes do without the rules that are off. @param {LabData} data */
   card({ hasPlayers, examples }) {
-    return this.rulesOff().map((rule) => {
+    const off = this.rulesOff();
+    const on = this.system.rules.filter((rule) => !off.includes(rule));
+    const notes = on.flatMap(({ lesson }) => RULE_SETTINGS[lesson]?.note?.(this.values()) || []);
+    const effects = off.map((rule) => {
       const href = hasPlayers ? `${rule.player}#play=1` : `#${new URLSearchParams({ scenario: examples[rule.lesson] })}`;
       const text = fill(WORDS.lab.challenge.off, inLanguage(rule.switch.without));
       return html("p", {}, ...withCode(text), " ", challengeAnchor(rule), " ", html("a", { href }, WORDS.lab.showMe));
     });
+    return [...effects, ...notes.map((note) => html("p", {}, note))];
   }
 }
 

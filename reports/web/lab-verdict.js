@@ -29,7 +29,8 @@ class Verdict {
 
     const promised = broken.find(({ name }) => promises.some(({ invariants }) => invariants.includes(name)));
     const { violation } = promised ?? broken[0] ?? {};
-    setText(this.reason, violation?.isKnown ? fill(WORDS.lab.knownLimit, violation.why) : violation?.why ?? "");
+    const why = violation?.why.replaceAll("`", "") ?? "";
+    setText(this.reason, violation?.isKnown ? fill(WORDS.lab.knownLimit, why) : why);
 
     const others = guarantees.filter((it) => !broken.includes(it));
     this.invariants.replaceChildren(

@@ -236,7 +236,7 @@ interface EngineError extends Error { details?: string; line?: number | null }
 interface Guarantee { name: string; title: string; status: string; violation: { at: number; why: string; isKnown: boolean } | null }
 
 /** A consequence as a sentence. */
-interface News { at: number; kind: string; text: string; isMain: boolean }
+interface News { at: number; kind: string; text: string; isMain: boolean; rests?: boolean }
 
 /** The scenario of an experiment, its part of a link, and the nanoseconds that pass in a quiet second. */
 interface LabOrigin { scenario: string; link: string; pace?: number; system?: LabSystem; setup?: Setup; challenge?: Challenge }
@@ -260,6 +260,8 @@ interface RuleSettings {
   allow(fields: Record<string, string>): boolean;
   on(servers: number): LinkFields;
   off?(servers: number): LinkFields;
+  /** What surprises about the rule with these settings; empty if nothing does. */
+  note?(fields: Record<string, string>): string;
 }
 
 interface NodeGroup { count?: number; name?: string; names?: string[] }
@@ -285,7 +287,7 @@ interface LabSystem {
   commands?: LabCommand[];
   /** Guarantees in plain words, each with the invariants that check it. */
   promises: { text: Bilingual; invariants: string[] }[];
-  /** Further items for the menu of a kind of node. */
+  /** Further items for the menu of a kind of node, or of those in a class of roles. */
   moves?: { on: string; text: Bilingual; kind: string; value: Operation }[];
   furtherClients?: NodeGroup[];
 }

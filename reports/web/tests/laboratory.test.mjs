@@ -414,3 +414,26 @@ test("on a phone and in Chinese, taps add a request and a partition while it run
   for (const part of ["#news", "#verdict", "#rules li"]) assert.match(await page.textContent(part), /\p{Script=Han}/u);
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), PHONE.width);
 });
+
+test("a participant can vote no, and only a replica can take over", async () => {
+  await openSystem("two-phase-commit", "time=0");
+  await act("p2", "admin", "Vote no");
+  await seek(500);
+  assert.match(await page.textContent("#news"), /p2 votes no/);
+
+  await openSystem("redis-cluster", "time=0");
+  await seek(2500);
+  for (const [node, count] of [["n1", 0], ["n4", 1]]) {
+    await page.press(`#nodes [data-name=${node}]`, "Enter");
+    const moves = page.locator("dialog[open] button", { hasText: "Take over" });
+    assert.equal(await moves.count(), count);
+    await page.keyboard.press("Escape");
+  }
+});
+
+test("the rule on versions follows its setting, and says what it costs", async () => {
+  await openSystem("quorum", "versions=clock");
+  assert.equal(await page.isChecked("#rule-5"), false);
+  await openSystem("quorum", "write_quorum=1");
+  assert.match(await page.innerText("body"), /needs the versions of 5 replicas/);
+});
