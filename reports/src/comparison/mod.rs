@@ -107,13 +107,7 @@ impl Compared<'_> {
 
 /// `0`, `4.2 ms`, `240 ms`, `9.1 s`.
 pub(crate) fn length(time: Duration) -> String {
-    match time.as_nanos() {
-        0 => "0".to_owned(),
-        nanos @ ..9_950_000 => format!("{} ms", tenths((nanos + 50_000) / 100_000)),
-        nanos @ ..999_500_000 => format!("{} ms", (nanos + 500_000) / 1_000_000),
-        120_000_000_000.. => time.spoken(),
-        nanos => format!("{} s", tenths((nanos + 50_000_000) / 100_000_000)),
-    }
+    if time == Duration::ZERO { "0".to_owned() } else { time.tabular() }
 }
 
 /// A number of tenths with one decimal.

@@ -224,11 +224,7 @@ pub(crate) fn rounded(words: &str) -> String {
 
 /// The length of a wait: `190 ms`, `2.0 s`.
 pub(crate) fn length(nanos: u64) -> String {
-    if nanos < 1_000_000_000 {
-        return short_ms(nanos);
-    }
-    let tenths = (nanos + 50_000_000) / 100_000_000;
-    format!("{}.{} s", tenths / 10, tenths % 10)
+    Duration::nanos(nanos).tabular()
 }
 
 /// The message of a violation. One of several clauses loses their examples, and a long one its

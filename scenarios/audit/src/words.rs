@@ -3,8 +3,7 @@
 use super::effect::{Loss, Percentiles, Summary, Writes};
 
 fn tenths(millis: u64) -> String {
-    let tenths = (millis + 50) / 100;
-    format!("{}.{}", tenths / 10, tenths % 10)
+    sim_engine::Duration::millis(millis).tabular_seconds()
 }
 
 pub(super) fn seconds(millis: u64) -> String {

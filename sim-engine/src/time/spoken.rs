@@ -21,6 +21,23 @@ impl Duration {
             _ => sixtieths(rounded(MINUTE), "h", "min"),
         }
     }
+
+    /// The rounded duration for a table or a measure in a figure. Unlike in [`spoken`](Self::spoken),
+    /// seconds always have one decimal, so that lengths compare at a glance: `190 ms`, `2.0 s`.
+    #[doc(hidden)]
+    pub fn tabular(self) -> String {
+        match self.0.saturating_add(MILLI / 2) / MILLI {
+            1_000..120_000 => format!("{} s", self.tabular_seconds()),
+            _ => self.spoken(),
+        }
+    }
+
+    /// The number of those seconds, for a column in which all values have that unit: `0.2`.
+    #[doc(hidden)]
+    pub fn tabular_seconds(self) -> String {
+        let tenths = self.0.saturating_add(SECOND / 20) / (SECOND / 10);
+        format!("{}.{}", tenths / 10, tenths % 10)
+    }
 }
 
 fn tenths(count: u64, unit: &str) -> String {
@@ -40,6 +57,13 @@ fn sixtieths(count: u64, unit: &str, small_unit: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn seconds_in_a_table_have_one_decimal() {
+        let texts =
+            [190_400, 999_500, 2_003_000, 160_000_000].map(|it| Duration::micros(it).tabular());
+        assert_eq!(texts, ["190 ms", "1.0 s", "2.0 s", "2 min 40 s"]);
+    }
 
     #[test]
     fn each_size_has_its_unit() {

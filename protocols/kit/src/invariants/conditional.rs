@@ -3,11 +3,11 @@
 use std::fmt::Debug;
 
 use sim_engine::{
-    Delivery, Duration, End, Excuse, Instant, Invariant, Look, Meaning, Node, NodeId, Phase, Reads,
-    Recovery, Violation,
+    Excuse, Instant, Invariant, Look, Node, NodeId, Phase, Reads, Recovery, Violation,
 };
 
 use super::recovery::RecoveryWatch;
+use crate::forward;
 
 /// What a protocol adds to the requirements of a liveness property. See [`conditional`].
 pub trait Precondition<N: Node>: Clone + Debug + Default + 'static {
@@ -55,6 +55,9 @@ struct Conditional<N: Node, P> {
 
 #[deny(clippy::missing_trait_methods, reason = "a default would drop a part of the check")]
 impl<N: Node, P: Precondition<N>> Invariant<N> for Conditional<N, P> {
+    forward!(property, N: name, reads_deliveries, deliveries, delivered, at_end);
+    forward!(property, N: extension, is_undecided, measured, meanings, exercised);
+
     fn recovery(&mut self, recovery: &Recovery<'_, N>) -> Result<(), Violation> {
         self.precondition.recovery(recovery);
         let is_due = self.watch.judges(recovery, &|it| self.precondition.unmet(it));
@@ -97,45 +100,5 @@ impl<N: Node, P: Precondition<N>> Invariant<N> for Conditional<N, P> {
             precondition: self.precondition.clone(),
             watch: self.watch.clone(),
         }))
-    }
-
-    fn name(&self) -> &'static str {
-        self.property.name()
-    }
-
-    fn reads_deliveries(&self) -> bool {
-        self.property.reads_deliveries()
-    }
-
-    fn deliveries(&self, config: &N::Config) -> Reads {
-        self.property.deliveries(config)
-    }
-
-    fn delivered(&mut self, delivery: &Delivery<'_, N>) {
-        self.property.delivered(delivery);
-    }
-
-    fn at_end(&mut self, end: &End<'_, N>) -> Result<(), Violation> {
-        self.property.at_end(end)
-    }
-
-    fn extension(&self) -> Option<Duration> {
-        self.property.extension()
-    }
-
-    fn is_undecided(&self) -> bool {
-        self.property.is_undecided()
-    }
-
-    fn measured(&self) -> Option<(&'static str, u64)> {
-        self.property.measured()
-    }
-
-    fn meanings(&self) -> Vec<Meaning> {
-        self.property.meanings()
-    }
-
-    fn exercised(&self) -> u64 {
-        self.property.exercised()
     }
 }

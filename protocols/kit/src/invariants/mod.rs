@@ -3,6 +3,7 @@
 mod conditional;
 mod copyable;
 mod facts;
+mod forward;
 mod info;
 mod linearizable;
 mod lost;

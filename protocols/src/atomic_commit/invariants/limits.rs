@@ -1,12 +1,14 @@
 //! Marks the violations that a known limit of three-phase commit explains.
 
-use sim_engine::{Delivery, Invariant, Look, Meaning, Reads, Violation};
+use sim_engine::{Delivery, Invariant, Look, Reads, Violation};
 
 use super::decisions::stated;
 use super::outputs;
 use super::suspicions::Suspicions;
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::Config;
+use crate::atomic_commit::roles::CommitRole;
+use crate::kit::forward;
 
 /// An invariant about the decisions on single transactions, with their known limits.
 #[derive(Debug)]
@@ -23,9 +25,19 @@ impl WithLimits {
     }
 }
 
+#[deny(clippy::missing_trait_methods, reason = "a default would drop a part of the check")]
 impl Invariant<CommitNode> for WithLimits {
-    fn name(&self) -> &'static str {
-        self.invariant.name()
+    forward!(invariant, CommitNode: name, exercised, meanings);
+    forward!(invariant, CommitNode: commanded, recovery, extension);
+    forward!(invariant, CommitNode: suspension_reason, at_end, is_undecided);
+    forward!(invariant, CommitNode: measured);
+
+    fn reads_role(&self, _: &CommitRole) -> bool {
+        true
+    }
+
+    fn deliveries(&self, _: &Config) -> Reads {
+        Reads::MESSAGES
     }
 
     fn reads(&self, config: &Config) -> Reads {
@@ -38,6 +50,7 @@ impl Invariant<CommitNode> for WithLimits {
 
     fn delivered(&mut self, delivery: &Delivery<'_, CommitNode>) {
         self.suspicions.note_delivery(delivery);
+        self.invariant.delivered(delivery);
     }
 
     fn look(&mut self, look: &Look<'_, CommitNode>) -> Result<(), Violation> {
@@ -53,13 +66,5 @@ impl Invariant<CommitNode> for WithLimits {
     fn duplicate(&self) -> Option<Box<dyn Invariant<CommitNode>>> {
         let invariant = self.invariant.duplicate()?;
         Some(Box::new(Self { invariant, suspicions: self.suspicions.clone() }))
-    }
-
-    fn exercised(&self) -> u64 {
-        self.invariant.exercised()
-    }
-
-    fn meanings(&self) -> Vec<Meaning> {
-        self.invariant.meanings()
     }
 }

@@ -6,13 +6,13 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::{Delivery, End, Instant, Invariant, Key, Look, Meaning, Violation};
+use sim_engine::{Delivery, End, Instant, Invariant, Key, Look, Violation};
 
 use super::transcript::{Access, Transcript};
-use crate::kit::to_u64;
+use crate::kit::{forward, to_u64};
 use crate::quorum::QuorumNode;
 use crate::quorum::config::{QuorumConfig, Quorums, Reads, Versions};
-use crate::quorum::roles::replicas;
+use crate::quorum::roles::{QuorumRole, replicas};
 use crate::quorum::state::Version;
 
 const NO_OVERLAP: &str = "read and write quorums need not overlap (Gifford 1979)";
@@ -130,9 +130,23 @@ fn cause_of_inversion(
     (config.reads == Reads::Plain).then_some(NO_WRITE_BACK)
 }
 
+#[deny(clippy::missing_trait_methods, reason = "a default would drop a part of the check")]
 impl<I: Invariant<QuorumNode>> Invariant<QuorumNode> for WithCauses<I> {
-    fn name(&self) -> &'static str {
-        self.check.name()
+    forward!(check, QuorumNode: name, meanings, exercised);
+    forward!(check, QuorumNode: is_undecided, commanded, recovery);
+    forward!(check, QuorumNode: extension, suspension_reason, measured);
+
+    fn reads_role(&self, _: &QuorumRole) -> bool {
+        true
+    }
+
+    fn deliveries(&self, _: &QuorumConfig) -> sim_engine::Reads {
+        sim_engine::Reads::MESSAGES
+    }
+
+    /// The transcript is not copied.
+    fn duplicate(&self) -> Option<Box<dyn Invariant<QuorumNode>>> {
+        None
     }
 
     fn reads(&self, config: &QuorumConfig) -> sim_engine::Reads {
@@ -161,17 +175,5 @@ impl<I: Invariant<QuorumNode>> Invariant<QuorumNode> for WithCauses<I> {
     fn at_end(&mut self, end: &End<'_, QuorumNode>) -> Result<(), Violation> {
         let result = self.check.at_end(end);
         result.map_err(|violation| Violation { exemption: self.cause(end), ..violation })
-    }
-
-    fn meanings(&self) -> Vec<Meaning> {
-        self.check.meanings()
-    }
-
-    fn exercised(&self) -> u64 {
-        self.check.exercised()
-    }
-
-    fn is_undecided(&self) -> bool {
-        self.check.is_undecided()
     }
 }

@@ -1,11 +1,10 @@
 //! A client repairs each outdated reply to a read, but only with `read_repair`.
 
 use sim_engine::{
-    Delivery, End, EventId, Invariant, Look, Moment, NodeId, NodeList, Reads, Recovery, VecMap,
-    Violation,
+    Delivery, End, EventId, Invariant, Look, Moment, NodeId, NodeList, Reads, VecMap, Violation,
 };
 
-use crate::kit::Round;
+use crate::kit::{Round, forward};
 use crate::quorum::QuorumNode;
 use crate::quorum::config::QuorumConfig;
 use crate::quorum::facts::Fact;
@@ -91,9 +90,18 @@ fn check_no_repair(look: &Look<'_, QuorumNode>) -> Result<(), Violation> {
     Err(Violation::new(why, [event]))
 }
 
+#[deny(clippy::missing_trait_methods, reason = "a default would drop a part of the check")]
 impl Invariant<QuorumNode> for WithRepairs {
-    fn name(&self) -> &'static str {
-        self.property.name()
+    forward!(property, QuorumNode: name, recovery, suspension_reason);
+    forward!(property, QuorumNode: commanded, extension, is_undecided);
+    forward!(property, QuorumNode: measured, meanings);
+
+    fn reads_role(&self, _: &QuorumRole) -> bool {
+        true
+    }
+
+    fn deliveries(&self, _: &QuorumConfig) -> Reads {
+        Reads::MESSAGES
     }
 
     fn reads(&self, _: &QuorumConfig) -> Reads {
@@ -125,14 +133,6 @@ impl Invariant<QuorumNode> for WithRepairs {
             phases.try_for_each(|(client, phase)| phase.check_repairs(*client, end.node_list()));
         self.is_violated |= result.is_err();
         result
-    }
-
-    fn recovery(&mut self, recovery: &Recovery<'_, QuorumNode>) -> Result<(), Violation> {
-        self.property.recovery(recovery)
-    }
-
-    fn suspension_reason(&self) -> Option<&str> {
-        self.property.suspension_reason()
     }
 
     fn duplicate(&self) -> Option<Box<dyn Invariant<QuorumNode>>> {

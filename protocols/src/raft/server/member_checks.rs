@@ -97,26 +97,25 @@ impl Server {
             return false;
         }
 
-        match message {
-            Message::RequestVote(request) | Message::PreVote(request) => {
-                let is_outsider = !self.members.all_nodes().contains(&from)
-                    && !self.durable.log.is_up_to_date(request.last_term, request.last_index);
-                // A change that is not applied yet may add the sender.
-                let is_settled = self.configs.latest().0 <= self.applied;
-                if is_outsider && is_settled && cx.node_list().wipes(from) == 0 {
-                    out.send(from, Message::RequestVoteReply(VoteReply::REMOVED));
-                }
-                is_outsider
+        if let Message::RequestVoteReply(VoteReply::REMOVED) = message {
+            if cx.node_list().wipes(self.id) == 0 {
+                out.emit_now(Fact::Etcd(EtcdFact::MemberRemoved));
+                out.halt();
             }
-            Message::RequestVoteReply(VoteReply::REMOVED) => {
-                if cx.node_list().wipes(self.id) == 0 {
-                    out.emit_now(Fact::Etcd(EtcdFact::MemberRemoved));
-                    out.halt();
-                }
-                true
-            }
-            _ => false,
+            return true;
         }
+
+        let (Message::RequestVote(request) | Message::PreVote(request)) = message else {
+            return false;
+        };
+        let is_outsider = !self.members.all_nodes().contains(&from)
+            && !self.durable.log.is_up_to_date(request.last_term, request.last_index);
+        // A change that is not applied yet may add the sender.
+        let is_settled = self.configs.latest().0 <= self.applied;
+        if is_outsider && is_settled && cx.node_list().wipes(from) == 0 {
+            out.send(from, Message::RequestVoteReply(VoteReply::REMOVED));
+        }
+        is_outsider
     }
 
     fn voters(&self) -> impl Iterator<Item = NodeId> {

@@ -1,8 +1,8 @@
 //! Finds the decisive events in a trace, and fills in their captions.
 
 use sim_engine::{
-    Detail, Duration, Ending, EventId, EventKind, FactView, Instant, Meaning, NodeId, Trace,
-    TraceEvent, VecMap,
+    Detail, Ending, EventId, EventKind, FactView, Instant, Meaning, NodeId, Trace, TraceEvent,
+    VecMap,
 };
 
 use super::{Entry, Wanted, values};
@@ -66,7 +66,7 @@ pub(super) fn all<'e>(entries: &'e [Entry], trace: &Trace) -> Found<'e> {
                     .since
                     .map_or(has_previous.then_some(&previous), |index| times.get(&index))
             {
-                let text = measure.text.replace("{length}", &rounded(now.since(since)));
+                let text = measure.text.replace("{length}", &now.since(since).tabular());
                 all.marked.push((*last, Meaning::Measures { since, text }));
             }
         }
@@ -136,20 +136,6 @@ fn decisive(entry: &Entry, found: &[usize], trace: &Trace) -> Option<Vec<Marked>
         }
     }
     Some(marked)
-}
-
-/// A time as exactly as the labels of a figure have it.
-fn rounded(time: Duration) -> String {
-    let nanos = time.as_nanos();
-    let in_tenths = |tenth: u64, unit: &str| match (nanos + tenth / 2) / tenth {
-        tenths if tenths % 10 == 0 => format!("{} {unit}", tenths / 10),
-        tenths => format!("{}.{} {unit}", tenths / 10, tenths % 10),
-    };
-    match nanos {
-        0..10_000_000 => in_tenths(100_000, "ms"),
-        10_000_000..1_000_000_000 => format!("{} ms", (nanos + 500_000) / 1_000_000),
-        _ => in_tenths(100_000_000, "s"),
-    }
 }
 
 /// The indexes of the events of an entry. An event serves only one entry.
@@ -274,12 +260,12 @@ fn placeholder(name: &str, event: &TraceEvent, trace: &Trace) -> Option<String> 
         ("node", _) => event.node.map(name_of),
         (_, EventKind::Fact(fact)) => detail(fact, name).map(|detail| match detail {
             // Settings stay as they are written.
-            Detail::Time(time) if !time.as_nanos().is_multiple_of(1_000_000) => rounded(*time),
+            Detail::Time(time) if !time.as_nanos().is_multiple_of(1_000_000) => time.tabular(),
             _ => detail.text(&trace.node_list),
         }),
         ("from", _) => message_of(event, trace).map(|message| name_of(message.from)),
         ("to", _) => message_of(event, trace).map(|message| name_of(message.to)),
-        ("waited", EventKind::TimerFired { waited, .. }) => Some(rounded(*waited)),
+        ("waited", EventKind::TimerFired { waited, .. }) => Some(waited.tabular()),
         ("result", EventKind::Finished { ending, .. }) => Some(match ending {
             Ending::Ok(reply) => reply.to_string(),
             Ending::Failed(why) | Ending::Unknown(why) => (*why).to_owned(),
