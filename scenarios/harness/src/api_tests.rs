@@ -60,6 +60,7 @@ fn document_above_its_limit_is_refused() {
 }
 
 #[test]
+#[cfg(unix)]
 fn word_is_quoted_only_if_a_shell_would_change_it() {
     assert_eq!(quoted("config.patience=40ms"), "config.patience=40ms");
     assert_eq!(quoted(""), "''");
