@@ -8,13 +8,13 @@
 #![expect(clippy::print_stdout, reason = "an example prints its results")]
 #![expect(clippy::disallowed_types, reason = "a benchmark uses real time")]
 
-#[path = "../tests/it/mutation.rs"]
-mod mutation;
+#[path = "../tests/it/support/damage.rs"]
+mod damage;
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use mutation::{Answer, answer, file};
+use damage::{Answer, answer, file};
 
 /// Longer parse times are reported.
 const LONG: Duration = Duration::from_millis(500);

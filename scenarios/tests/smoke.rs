@@ -1,7 +1,7 @@
 //! The tests of the program that are fast without optimization: each command once, and the first
 //! scenario of each family. `it/` has all others.
 
-#[path = "it/folder.rs"]
+#[path = "it/support/folder.rs"]
 #[expect(dead_code, reason = "the other tests use the rest")]
 mod folder;
 

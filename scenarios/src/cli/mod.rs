@@ -1,4 +1,31 @@
-//! The command line: the only place that prints.
+//! The command line: it turns arguments into calls of the libraries, and prints their results.
+//!
+//! # Terms
+//!
+//! - An `Answer` is the result of a command: data for stdout, **notes** for stderr, a **verdict**
+//!   as the last line, and an exit code.
+//! - A `Problem` is invalid input: a message, with a location and a hint if there are any.
+//! - A **mishap** is an error while a result is saved, such as a full disk.
+//!
+//! # Stages
+//!
+//! 1. `parse` reads the arguments into the types of `args`. Without a command, `run` is meant.
+//! 2. `answer` calls the command in `commands`, which loads its input, does the work and writes its
+//!    files.
+//! 3. `print` writes the data, the notes and the verdict, in this order.
+//!
+//! # What must always hold
+//!
+//! - A command returns its output. While it works, it writes only to stderr, through `progress`.
+//! - The exit code is 0 if the expectation is met, 1 if it is not, 2 for invalid input, 3 without a
+//!   decision, and 101 for a bug in Partitura.
+//! - An error of the output never hides a violation: the exit code stays 1.
+//!
+//! # Order of reading
+//!
+//! Read [`main_with`], `answer.rs` and `commands/run/mod.rs`. Most files beside this one serve one
+//! option or one note. `site` builds the website; `reference` and `glossary` supply `explain` and
+//! the generated pages.
 
 mod account;
 mod advice;

@@ -89,7 +89,8 @@ fn long_files_state_a_reason() {
 fn lines_have_at_most_100_columns() {
     let mut long = Vec::new();
     // Snapshots of the command line contain its output unchanged.
-    for file in files(".rs").into_iter().filter(|file| file.path != "scenarios/tests/it/cli.rs") {
+    for file in files(".rs").into_iter().filter(|file| file.path != "scenarios/tests/it/cli/run.rs")
+    {
         for (number, line) in (1..).zip(file.text.lines()) {
             if line.chars().count() > COLUMNS_MAX {
                 long.push(format!("{}:{number}", file.path));

@@ -6,7 +6,7 @@ use history_checkers::{Consistency, Isolation};
 use scenarios::client_history::{InputFormat, Workload};
 
 use super::{Printed, Release};
-use crate::folder::Folder;
+use crate::support::folder::Folder;
 
 /// The values of each flag; none if it takes none. The flag of a positional argument is empty.
 type Flags = BTreeMap<String, Vec<String>>;

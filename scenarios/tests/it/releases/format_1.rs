@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use sim_engine::Recording;
 
 use super::{Printed, Release, column};
-use crate::folder::Folder;
+use crate::support::folder::Folder;
 
 /// The changed words in the recorded results, independent of the table of the program.
 const WORDS: &str = "partitura-sweep/1=partitura-sweep/2 promise=invariant promises=invariants \

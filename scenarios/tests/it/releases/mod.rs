@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::folder::Folder;
+use crate::support::folder::Folder;
 
 /// The folder of one release.
 #[derive(Debug)]

@@ -4,7 +4,7 @@
 
 use serde_json::{Value, json};
 
-use crate::folder::{Folder, assert_result};
+use crate::support::folder::{Folder, assert_result};
 
 /// A folder with a regression file as `s.json`, in which any violation needs a known limit.
 fn with_case(name: &str) -> Folder {

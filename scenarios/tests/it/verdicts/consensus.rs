@@ -4,7 +4,7 @@
 
 use serde_json::{Value, json};
 
-use crate::folder::{Folder, assert_result};
+use crate::support::folder::{Folder, assert_result};
 
 /// A folder with a regression file as `s.json`.
 fn with_regression(name: &str) -> Folder {

@@ -5,7 +5,7 @@
 use partitura::Test;
 use serde_json::{Value, json};
 
-use crate::folder::Folder;
+use crate::support::folder::Folder;
 
 /// One write in two-phase commit. It blocks while the coordinator is down, which is a known limit.
 fn blocking_commit() -> Value {

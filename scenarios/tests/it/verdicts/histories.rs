@@ -1,6 +1,6 @@
 //! What a history does not state supports no verdict.
 
-use crate::folder::Folder;
+use crate::support::folder::Folder;
 
 /// One process, and for each operation its name, its argument and the rest of its completion.
 fn check(operations: &[(&str, &str, &str)], options: &str, code: i32, part: &str) {

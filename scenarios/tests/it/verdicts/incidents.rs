@@ -4,7 +4,7 @@
 
 use serde_json::{Value, json};
 
-use crate::folder::{Folder, assert_result};
+use crate::support::folder::{Folder, assert_result};
 
 /// Writes `s.json`, in which the client `app` writes once a second.
 fn incident(protocol: &str, config: &Value, nodes: &Value, steps: &Value) -> Folder {

@@ -3,8 +3,8 @@
 use scenarios::family::{JUDGED, Judged};
 use serde_json::Value;
 
-use crate::folder::Folder;
-use crate::selection::is_protocol_selected;
+use crate::support::folder::Folder;
+use crate::support::selection::is_protocol_selected;
 
 #[test]
 fn main_properties_are_judged_in_70_percent_of_the_seeds() {

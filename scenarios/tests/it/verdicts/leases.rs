@@ -4,7 +4,7 @@
 
 use serde_json::Value;
 
-use crate::folder::{Folder, assert_result};
+use crate::support::folder::{Folder, assert_result};
 
 /// Runs a scenario that must violate an invariant, and returns the known limit of that violation.
 #[track_caller]

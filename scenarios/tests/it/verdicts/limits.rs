@@ -1,6 +1,6 @@
 //! A run that outgrows a limit is undecided.
 
-use crate::folder::{Folder, assert_result};
+use crate::support::folder::{Folder, assert_result};
 
 #[test]
 fn the_hint_of_a_limited_run_suffices() {

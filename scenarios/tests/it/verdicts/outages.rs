@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::folder::{Folder, assert_result};
+use crate::support::folder::{Folder, assert_result};
 
 /// Checks that the longest outage of the client `app` is within bounds.
 #[track_caller]

@@ -1,6 +1,6 @@
 //! The verdicts on files as a new user writes them. They are in `testdata/plain/`.
 
-use crate::folder::{Folder, assert_result};
+use crate::support::folder::{Folder, assert_result};
 
 /// Checks the result of a command, in which `FILE` stands for one of those files.
 #[track_caller]

@@ -5,7 +5,7 @@
 use partitura::failure::Failure;
 use serde_json::{Value, json};
 
-use crate::folder::{Folder, assert_result};
+use crate::support::folder::{Folder, assert_result};
 
 const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/testdata/real-servers");
 

@@ -4,7 +4,7 @@
 
 use serde_json::{Value, json};
 
-use crate::folder::{Folder, assert_result};
+use crate::support::folder::{Folder, assert_result};
 
 const LOST: &str = "✕ violated acknowledged-writes-survive";
 

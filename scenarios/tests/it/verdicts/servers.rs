@@ -5,7 +5,7 @@
 use serde_json::{Value, json};
 use sim_engine::{Duration, Unit};
 
-use crate::folder::{Folder, assert_result};
+use crate::support::folder::{Folder, assert_result};
 
 fn scenario(protocol: &str, config: &Value, steps: &Value) -> Value {
     json!({
@@ -91,7 +91,7 @@ fn spelled_twice(unit: Unit) -> Vec<[Value; 2]> {
 
 #[test]
 fn both_spellings_of_each_setting_give_the_same_scenario() {
-    for protocol in crate::selection::protocols() {
+    for protocol in crate::support::selection::protocols() {
         for spelling in protocol.spellings.options {
             let setting = spelling.setting.replace('.', "/");
             for [real, ours] in spelled_twice(spelling.unit) {

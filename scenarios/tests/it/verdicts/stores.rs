@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::folder::{Folder, assert_result};
+use crate::support::folder::{Folder, assert_result};
 
 /// Accepts known limits, and nothing else.
 const ONLY_LIMITS: &str = "--set expect={\"exemptions\":true}";

@@ -3,7 +3,7 @@
 use scenarios::Scenario;
 use serde_json::{Value, json};
 
-use crate::folder::{Folder, assert_result};
+use crate::support::folder::{Folder, assert_result};
 
 fn folder_with(name: &str, change: impl FnOnce(&mut Value)) -> Folder {
     let mut file = Scenario::load(name).expect("it is in the catalog").value().clone();

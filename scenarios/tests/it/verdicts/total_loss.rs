@@ -6,7 +6,7 @@ use scenarios::{Scenario, prepare, run};
 use serde_json::{Value, json};
 use sim_engine::{Duration, Instant, InvariantResult, Recording, Status};
 
-use crate::selection::protocols;
+use crate::support::selection::protocols;
 
 /// The invariant that stands for the survival of writes; `None` if no write is meant to last.
 fn durability(protocol: &str) -> Option<&'static str> {

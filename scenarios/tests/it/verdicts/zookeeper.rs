@@ -4,7 +4,7 @@
 
 use serde_json::{Value, json};
 
-use crate::folder::{Folder, assert_result};
+use crate::support::folder::{Folder, assert_result};
 
 /// Three servers, and the clients `c1` and `c2`, which begin at `n1`.
 fn scenario(config: &Value, steps: &Value) -> Value {

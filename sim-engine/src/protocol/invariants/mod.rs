@@ -7,7 +7,7 @@
 //!
 //! `Invariant::reads` declares which steps an invariant depends on; the others are skipped. Tests
 //! also check every invariant on every step, and compare the results
-//! (`scenarios/tests/it/every_step.rs`).
+//! (`scenarios/tests/it/systems/every_step.rs`).
 
 mod cluster;
 mod delivery;

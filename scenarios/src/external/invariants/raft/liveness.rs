@@ -30,8 +30,8 @@ pub(in crate::external::invariants) fn election(run: &Observed<'_>) -> Judged {
     let has_leader = states.iter().any(|state| state.leads() && has_majority(state.term));
     // The run can end during such an election.
     let last_settled = history.terms.values().rfind(|term| term.began <= since);
-    let had_leader = late_terms > 0 && last_settled.is_some_and(|term| term.leader.is_some());
-    if !has_leader && !had_leader {
+    let was_led = late_terms > 0 && last_settled.is_some_and(|term| term.leader.is_some());
+    if !has_leader && !was_led {
         let why = "no server leads a majority at the end, although no fault is active";
         return Err(Violation::new(why, last_change));
     }

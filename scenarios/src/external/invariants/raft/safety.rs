@@ -151,11 +151,11 @@ pub(super) fn election_majority(change: &Change<'_>) -> Checked {
     let mut voters: BTreeSet<NodeId> = received.map(|vote| vote.server).collect();
     voters.extend(change.new.vote.filter(|own| *own == change.server));
 
-    let votes = voters.len();
+    let count = voters.len();
     let needed = change.majority();
-    if votes < needed {
+    if count < needed {
         return change.is_wrong(&format!(
-            "leads term {term} with {votes} of the {needed} votes that it needs"
+            "leads term {term} with {count} of the {needed} votes that it needs"
         ));
     }
     Ok(true)

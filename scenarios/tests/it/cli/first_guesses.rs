@@ -1,0 +1,62 @@
+//! What people type first works, or the message shows what does.
+
+use crate::support::folder::{Folder, assert_result};
+
+#[test]
+fn a_system_stands_for_its_first_lesson() {
+    let folder = Folder::new("guess-run");
+    for system in "raft zab ZooKeeper redis sentinel redis-cluster 2pc 3pc quorum".split(' ') {
+        assert_result(&folder, &format!("--scenario {system}"), 0, "stands for the scenario");
+    }
+    assert_result(&folder, "2pc --detail full", 0, "partitura txn2-commit-and-abort --seed");
+    assert_result(&folder, "raft --lang zh", 0, "代表场景");
+}
+
+#[test]
+fn a_sweep_takes_random_faults_and_a_hundred_seeds() {
+    let folder = Folder::new("guess-sweep");
+    for word in ["2pc", "2pc-chaos"] {
+        assert_result(&folder, &format!("sweep {word} --seeds 2"), 0, "scenario `txn2-chaos`");
+    }
+    let (_, out, _) = folder.texts("sweep raft-elect --no-files --format json");
+    let summary: serde_json::Value = serde_json::from_str(&out).unwrap();
+    assert_eq!(summary["seeds"]["run"], 100);
+}
+
+#[test]
+fn a_short_form_has_the_runs_of_the_long_one() {
+    let folder = Folder::new("guess-forms");
+    let uniform = r#"{"uniform":{"min":"2ms","max":"8ms"}}"#;
+    for (system, path, short, long) in [
+        ("raft", "network.delay", "2ms..8ms", uniform),
+        ("raft", "disk.sync", r#"{"min":"2ms","max":"8ms"}"#, uniform),
+        ("raft", "config.election_timeout", "1s", r#"{"min":"1s"}"#),
+        ("raft", "chaos.kinds", "crash,partition", r#"["crash","partition"]"#),
+        ("quorum", "config.read_quorum", "QUORUM", "null"),
+        ("quorum", "config.write_quorum", "one", "1"),
+    ] {
+        let digest = |value: &str| {
+            let words = format!("sweep {system} --seeds 1 --no-files --set {path}={value}");
+            let (_, out, notes) = folder.texts(&format!("{words} --format json"));
+            out.lines().find(|line| line.contains("\"digest\"")).expect(&notes).to_owned()
+        };
+        assert_eq!(digest(short), digest(long), "{path}");
+    }
+}
+
+#[test]
+fn a_message_shows_the_right_form() {
+    let folder = Folder::new("guess-hints");
+    assert_result(&folder, "raft --set delay=50ms", 2, "`network.delay`");
+    assert_result(&folder, "raft --nodes 7", 2, "`--set nodes=7`");
+    assert_result(&folder, "sweep raft --chaos crash", 2, "`--set chaos.kinds=crash");
+    assert_result(&folder, "quorum --set config.read_quorum=ALL", 2, "a number of replicas");
+    assert_result(&folder, "dyn-chaos --set config.read_quorum=QUORUM", 2, "2 for QUORUM");
+}
+
+#[test]
+fn a_crash_before_the_first_election_says_that_there_was_no_leader() {
+    let folder = Folder::new("guess-leader");
+    folder.file("slow.json", include_str!("../../../templates/raft.json"));
+    assert_result(&folder, "slow.json --set network.delay=80ms", 1, "there was no leader");
+}

@@ -1,0 +1,144 @@
+//! A script without a `figure` is drawn as its whole incident, and so is a changed lesson.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use protocols::{atomic_commit, quorum, raft, redis, zab};
+use serde_json::Value;
+use sim_engine::Protocol;
+
+use crate::support::folder::Folder;
+
+fn incident(name: &str) -> String {
+    format!("{}/tests/testdata/reasons/{name}.json", env!("CARGO_MANIFEST_DIR"))
+}
+
+/// The exit code, the output without its line breaks, and one of the files.
+fn run(words: &str, file: &str) -> (i32, String, String) {
+    let folder = Folder::new("whole");
+    let (code, out, err) = folder.texts(&format!("{words} --out out"));
+    assert!(!out.is_empty(), "{words}: {err}");
+    let read = |system: &String| {
+        std::fs::read_to_string(folder.0.join("out").join(system).join(file)).ok()
+    };
+    let content = folder.names("out").iter().find_map(read).unwrap();
+    (code, out.split_whitespace().collect::<Vec<_>>().join(" "), content)
+}
+
+/// The captions, as JSON has them.
+fn story(words: &str) -> Vec<String> {
+    let (_, out, _) = Folder::new("whole").texts(&format!("{words} --no-files --format json"));
+    let runs: Value = serde_json::from_str(&out).unwrap();
+    let steps = runs[0]["story"].as_array().unwrap();
+    steps.iter().map(|step| step["sentence"].as_str().unwrap().to_owned()).collect()
+}
+
+#[test]
+fn a_violation_keeps_title_and_timeline_and_has_rows_on_request() {
+    let title = "An in-doubt transaction keeps its locks";
+    let (code, out, svg) = run(&incident("in-doubt"), "figure.svg");
+    assert!(code == 1 && out.starts_with(title) && out.contains("`--rows`"), "{out}");
+    assert!(svg.contains(title) && svg.contains("fig-axis") && !svg.contains(r#"class="rows""#));
+    let (code, out, svg) = run(&format!("{} --rows", incident("in-doubt")), "figure.svg");
+    assert!(code == 1 && out.starts_with("Violation: "), "{out}");
+    assert!(svg.contains(r#"class="rows""#));
+}
+
+#[test]
+fn figure_terminal_and_json_end_with_the_same_sentence() {
+    for name in ["in-doubt", "slow-disks", "stale-read"] {
+        let last = story(&incident(name)).pop().unwrap();
+        let (_, out, svg) = run(&incident(name), "figure.svg");
+        assert!(last.starts_with("At the end") && svg.contains(&last), "{name}: {last}");
+        assert!(out.contains(&last), "{last}: {out}");
+    }
+}
+
+#[test]
+fn repeated_elections_are_one_bar_for_each_server_and_the_figure_reaches_their_end() {
+    let (_, out, svg) = run(&incident("slow-disks"), "figure.svg");
+    assert_eq!(svg.matches(">repeated elections<").count(), 3, "{out}");
+    assert!(svg.contains("becomes leader of term 83"), "{out}");
+}
+
+#[test]
+fn a_table_stays_only_if_its_logs_differ_or_have_lost_an_entry() {
+    let (_, _, svg) = run("split-brain --system raft --set network.delay=4ms", "figure.svg");
+    assert!(svg.contains(" differs: ") && svg.contains("never committed"));
+    let with_tables = format!("{} --set figure.view=messages", incident("second-member"));
+    let (_, _, svg) = run(&with_tables, "figure.svg");
+    assert!(svg.contains("Logs ") && !svg.contains(" agree."));
+}
+
+#[test]
+fn a_stale_read_is_told_apart_from_a_fresh_one() {
+    let told = story(&incident("stale-read")).join(" ");
+    assert!(told.contains("new gets 1 for read master, although write master=2 has"), "{told}");
+    assert!(told.contains("new gets 2 for read master."), "{told}");
+}
+
+#[test]
+fn an_election_among_more_nodes_has_its_requests_and_votes() {
+    let (_, out, svg) = run("raft-elect --set nodes=7", "figure.svg");
+    assert!(svg.contains(">RequestVote<") && svg.contains("(RequestVoteReply)"), "{out}");
+}
+
+#[test]
+fn the_first_lesson_of_sentinel_has_its_four_phases_in_each_seed() {
+    let written = ["Detection:", "Election:", "Promotion:", "Announcement:"];
+    let generated = ["ODOWN", "leads the failover", "becomes a master", "the master from now on"];
+    for seed in 1..=7 {
+        let told = story(&format!("sen-failover-end-to-end --seed {seed}"));
+        let mut rest = told.iter();
+        for (one, other) in written.into_iter().zip(generated) {
+            let is_told = rest.any(|it| it.contains(one) || it.contains(other));
+            assert!(is_told, "seed {seed}, {one} {told:#?}");
+        }
+    }
+}
+
+#[test]
+fn a_new_title_keeps_no_caption_of_another_run() {
+    let (_, lesson, _) = run("quorum-nwr-basic", "figure.svg");
+    let (_, out, svg) = run("quorum-nwr-basic --set nodes=7 --set title=Seven", "figure.svg");
+    assert!(out.starts_with("Seven ") && out.contains("3 of 7 replicas"), "{out}");
+    for old in ["the other three", "3 + 3", "is in both quorums"] {
+        assert!(lesson.contains(old) && !out.contains(old) && !svg.contains(old), "{old}: {out}");
+    }
+}
+
+fn check_stories<P: Protocol>() {
+    let protocol = std::any::type_name::<P>();
+    let events: Vec<_> = P::STORIES.iter().flat_map(|usual| usual.events).collect();
+    assert!(!events.is_empty(), "{protocol}");
+    for event in events {
+        assert!(P::FACTS.contains(&event.fact), "{protocol}: {}", event.fact);
+        for name in event.after.iter().chain(event.sends) {
+            // Any other name is the beginning of a label.
+            let is_kind = name.starts_with(char::is_uppercase) && !name.contains(' ');
+            assert!(!is_kind || P::MESSAGES.contains(name), "{protocol}: {name}");
+        }
+    }
+}
+
+#[test]
+fn usual_stories_name_facts_and_messages_that_exist() {
+    check_stories::<raft::Raft>();
+    check_stories::<zab::Zab>();
+    check_stories::<quorum::Quorum>();
+    check_stories::<atomic_commit::TwoPhaseCommit>();
+    check_stories::<atomic_commit::ThreePhaseCommit>();
+    check_stories::<redis::RedisReplication>();
+    check_stories::<redis::RedisSentinel>();
+    check_stories::<redis::RedisCluster>();
+}
+
+#[test]
+fn a_slide_has_the_replies_to_the_request_of_its_step() {
+    for (lesson, slide, reply) in [
+        ("split-brain", "step-2.svg", "n2 sends ack (AppendEntriesReply) to n1"),
+        ("paxos-hidden-choice", "step-7.svg", "a2 sends accepted (2, x) (Accepted) to p2"),
+    ] {
+        let (_, _, svg) = run(&format!("{lesson} --preset steps"), slide);
+        assert!(svg.contains(reply), "{lesson}: {reply}");
+    }
+}

@@ -1,0 +1,14 @@
+//! Scenario files: their forms, their fields and their schema.
+
+mod damaged;
+mod defaults;
+#[cfg(fuzzing)]
+mod fuzz;
+mod incidents;
+mod late_messages;
+mod plain_files;
+mod round_trip;
+#[cfg(feature = "schema-tests")]
+mod schema;
+mod short_form;
+mod topology;

@@ -1,0 +1,206 @@
+//! The short form of a scenario: its shorthands, what it assumes, and its messages.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
+
+use scenarios::{Scenario, prepare, run};
+use serde_json::{Value, json};
+use sim_engine::Recording;
+
+use crate::support::folder::{Folder, assert_result};
+
+const SIX_LINES: &str = r#"{ "protocol": "raft", "nodes": 3,
+  "steps": [
+    { "at": "1s", "do": { "write": { "key": "x", "value": 1 } } },
+    { "at": "2s", "do": { "crash": "leader" } },
+    { "at": "4s", "do": { "read": { "key": "x" } } } ],
+  "expect": { "operations": { "ok": 2 } } }"#;
+
+fn parsed(text: &str) -> Scenario {
+    Scenario::parse("my file.json", text).unwrap_or_else(|problem| panic!("{problem}"))
+}
+
+fn changed(sets: &[&str]) -> Value {
+    parsed(SIX_LINES).with_sets(sets).unwrap().value().clone()
+}
+
+#[test]
+fn a_write_survives_the_crash_of_the_leader_in_each_system() {
+    for protocol in ["raft", "zab", "sentinel", "redis-cluster", "2pc", "3pc", "kafka"] {
+        let text = SIX_LINES.replace("raft", protocol);
+        let scenario = parsed(&text).with_sets(&["expect.replies=[{to:read,is:1}]"]).unwrap();
+        let prepared = prepare(&scenario, protocol, None).unwrap();
+        for seed in (0..10).chain([scenario.seed()]) {
+            assert_eq!(
+                run(&prepared, seed, Recording::Nothing).unmet,
+                [""; 0],
+                "{protocol} {seed}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_protocol_and_a_fault_are_a_sweep_with_a_checked_recovery() {
+    let folder = Folder::new("short-chaos");
+    for protocol in crate::support::selection::protocols().map(|protocol| protocol.name) {
+        let mut file =
+            json!({"protocol": protocol, "chaos": "crash", "expect": {"exemptions": true}});
+        if protocol == "quorum" {
+            file["config"] = json!({"reads": "write-back"});
+        }
+        folder.file("s.json", &file.to_string());
+        let (code, out, notes) = folder.texts("sweep s.json --seeds 4 --no-files --format json");
+        assert!(code == 0 && !out.contains("unchecked_recoveries"), "{protocol}: {notes}{out}");
+    }
+}
+
+#[test]
+fn each_shorthand_has_its_long_form() {
+    let request = |client, operation| json!({"client": {"client": client, "operation": operation}});
+    for (short, long) in [
+        (json!("heal"), json!({"heal": {}})),
+        (json!("restart"), json!({"restart": {"node": "all nodes"}})),
+        (json!({"pause": ["n1", "n2"]}), json!({"pause": {"node": ["n1", "n2"]}})),
+        (json!({"loss": "5%"}), json!({"loss": {"rate": "5%"}})),
+        (json!({"isolate": "leader"}), json!({"partition": {"groups": [["leader"], ["rest"]]}})),
+        (
+            json!({"partition": [["n1"], ["n2", "rest"]]}),
+            json!({"partition": {"groups": [["n1"], ["n2", "rest"]]}}),
+        ),
+        (json!({"read": "x"}), request("c1", json!({"read": {"key": "x"}}))),
+        (
+            json!({"read": {"key": "x", "client": "c2"}}),
+            request("c2", json!({"read": {"key": "x"}})),
+        ),
+        (json!({"release": "door"}), request("c1", json!({"release": {"lock": "door"}}))),
+        (json!({"release": {"count": 1}}), json!({"release": {"count": 1}})),
+    ] {
+        let scenario =
+            parsed(&json!({"protocol": "raft", "steps": [{"at": "1s", "do": short}]}).to_string());
+        assert_eq!(scenario.value()["steps"][0]["do"], long);
+        prepare(&scenario, "raft", None).unwrap();
+    }
+}
+
+#[test]
+fn each_fault_that_needs_one_field_takes_its_value_alone() {
+    let schema = scenarios::registry::shipped().long_schema();
+    let faults = &schema["$defs"]["Fault"];
+    let mut tried = 0;
+    let branches = faults["anyOf"].as_array().unwrap().iter();
+    let branches = branches.flat_map(|it| {
+        it["anyOf"]
+            .as_array()
+            .or(it["oneOf"].as_array())
+            .map_or(std::slice::from_ref(it), Vec::as_slice)
+    });
+    for branch in branches {
+        let (name, fault) = branch["properties"].as_object().unwrap().iter().next().unwrap();
+        let mut needed: Vec<&str> =
+            fault["required"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
+        needed.extend(fault["properties"].get("node").map(|_| "node"));
+        let value = match needed[..] {
+            ["rate"] => json!("5%"),
+            ["takes"] => json!("5ms"),
+            ["bytes_per_second"] => json!(1_000),
+            [_] => json!("n1"),
+            _ => continue,
+        };
+        parsed(
+            &json!({"protocol": "raft", "steps": [{"at": "1s", "do": {name: value}}]}).to_string(),
+        );
+        tried += 1;
+    }
+    assert!(tried >= 20, "{tried}");
+}
+
+#[test]
+fn assumptions_follow_a_change() {
+    assert_eq!(changed(&[])["name"], "my-file");
+    assert_eq!(changed(&[])["duration"], "7s");
+    assert_eq!(changed(&["steps.2.at=20s"])["duration"], "23s");
+    assert_eq!(changed(&["duration=7s", "steps.2.at=5s"])["duration"], "7s");
+    assert_eq!(changed(&["nodes=5"])["nodes"][1]["count"], 5);
+    assert_eq!(
+        changed(&["steps.0.do.write.value=9"])
+            .pointer("/steps/0/do/client/operation/write/value")
+            .unwrap(),
+        9
+    );
+    assert_eq!(changed(&["steps.1.do.crash=n2"])["steps"][1]["do"]["crash"]["node"], "n2");
+    assert_eq!(changed(&["protocol=sentinel", "protocol=raft"]), changed(&[]));
+    let real_name =
+        changed(&["protocol=sentinel", "config.down-after-milliseconds=5000", "seed=1"]);
+    assert_eq!(real_name["systems"][0]["config"]["sentinel"]["down_after"], "5s");
+}
+
+#[test]
+fn the_expanded_file_has_the_same_run_and_assumes_nothing() {
+    let folder = Folder::new("short-expanded");
+    folder.file("short.json", &SIX_LINES.replace("raft", "sentinel"));
+    folder.file("long.json", &folder.texts("show short.json --expanded").1);
+    let [short, long] = ["short", "long"]
+        .map(|name| folder.texts(&format!("{name}.json --no-files --format json")));
+    let digest = |out: &str| out.parse::<Value>().unwrap()[0]["digest"].to_string();
+    assert_eq!(digest(&short.1), digest(&long.1));
+    assert!(
+        short.2.contains("redis2 redis3 (replica") && !short.2.contains("format"),
+        "{}",
+        short.2
+    );
+    assert_eq!(long.2, "");
+}
+
+#[test]
+fn a_failure_file_has_the_long_form() {
+    let folder = Folder::new("short-failure");
+    folder.file("s.json", r#"{"protocol": "raft", "chaos": ["crash", "partition"]}"#);
+    folder.run("sweep s.json --seeds 20 --mutant no-log-check --fail-fast --out out");
+    let name = folder.names("out/failures").into_iter().find(|it| it.contains(".json")).unwrap();
+    let text = std::fs::read_to_string(folder.0.join("out/failures").join(name)).unwrap();
+    let run = &text.parse::<Value>().unwrap()["run"];
+    assert_eq!(parsed(&run.to_string()).value(), run);
+}
+
+#[test]
+fn independent_mistakes_are_reported_together_where_they_were_typed() {
+    let folder = Folder::new("short-mistakes");
+    let text = SIX_LINES
+        .replace(": 1 }", r#": "one" }"#)
+        .replace("leader", "leder")
+        .replace("operations", "ops");
+    let (code, _, errors) = folder.file("s.json", &text).texts("s.json");
+    assert_eq!(
+        (code, errors.matches("error: ").count(), errors.matches("hint: ").count()),
+        (2, 3, 3),
+        "{errors}"
+    );
+    for place in [
+        "s.json:3:59: `steps[0].do.write.value`",
+        "s.json:4:36: `steps[1].do.crash`",
+        "s.json:6:15",
+    ] {
+        assert!(errors.contains(place), "{place}: {errors}");
+    }
+}
+
+#[test]
+fn a_message_says_what_to_write() {
+    let folder = Folder::new("short-messages");
+    for (old, new, code, part) in [
+        ("raft", "quorum", 2, "`quorum` has no leader hint: name a node"),
+        ("raft", "lock", 2, "take no operations"),
+        ("3,", "3，", 2, "replace `，` (U+FF0C) by `,`"),
+        (
+            r#""raft", "nodes": 3"#,
+            r#""redis", "nodes": [{"count": 2, "role": "replica"},
+                {"name": "c", "role": "client"}]"#,
+            2,
+            "replica_of",
+        ),
+        (r#""2s""#, r#""1ms""#, 1, "`steps[1]` comes before the first leader is elected"),
+        ("raft", "xa", 0, "protocol=two-phase-commit"),
+    ] {
+        assert_result(folder.file("s.json", &SIX_LINES.replace(old, new)), "s.json", code, part);
+    }
+}

@@ -1,0 +1,7 @@
+//! What several tests need.
+
+pub(crate) mod damage;
+pub(crate) mod folder;
+pub(crate) mod rewording;
+pub(crate) mod selection;
+pub(crate) mod told;
