@@ -206,6 +206,11 @@ pub fn runs_json_with_lanes(reports: &[&Report], lanes: &[NodeId]) -> String {
 
 /// What the player shows of one run, with about `events_max` events at most.
 fn run_data(report: &Report, story: &Story, figure: &str, events_max: usize) -> RunData {
+    run_data_by_size(report, story, figure)(events_max)
+}
+
+/// The same for any limit of events. What does not depend on the limit is computed only once.
+fn run_data_by_size(report: &Report, story: &Story, figure: &str) -> impl Fn(usize) -> RunData {
     let trace = &report.trace;
     let graph = violations(trace).next().map(|_| CauseGraph::of(trace));
     let account = Account::of_failure(report, Detail::Lesson);
@@ -215,31 +220,34 @@ fn run_data(report: &Report, story: &Story, figure: &str, events_max: usize) -> 
     let anchors = story.steps.iter().map(|step| step.event);
     let anchors = anchors.chain(questions::of(report).into_iter().map(|(event, _)| event));
     let anchors = anchors.chain(chains.iter().flatten().copied()).collect();
-    let events = Events::of(trace, graph.as_ref(), &anchors, events_max);
 
     let scene = crate::story::Scene::of(report);
     let ends = figure::ends_of_steps(&scene, story);
-    let story = story.steps.iter().enumerate().filter_map(|(position, step)| {
-        let event = events.containing(step.event)?;
-        let mut told = json!({ "event": event, "text": translate(&step.sentence) });
-        let last = scene.events_back_from(ends[position]).next().filter(|it| it.at > step.at);
-        if let Some(until) = last.and_then(|last| events.containing(last.id)) {
-            told["until"] = json!(until);
-        }
-        if let Some(account) = &account {
-            told["notes"] = json!(account.notes(position));
-        }
-        Some(told)
-    });
-    let chains = chains.iter().map(|chain| {
-        chain.iter().filter_map(|record| events.containing(*record)).collect::<BTreeSet<_>>()
-    });
-    let mut about = about(report);
-    about["story"] = story.collect();
-    about["questions"] = json!(questions::data(report, &events));
-    about["chains"] = json!(chains.collect::<Vec<_>>());
-    about["figure"] = json!(figure);
-    RunData { about, events }
+
+    move |events_max| {
+        let events = Events::of(trace, graph.as_ref(), &anchors, events_max);
+        let story = story.steps.iter().enumerate().filter_map(|(position, step)| {
+            let event = events.containing(step.event)?;
+            let mut told = json!({ "event": event, "text": translate(&step.sentence) });
+            let last = scene.events_back_from(ends[position]).next().filter(|it| it.at > step.at);
+            if let Some(until) = last.and_then(|last| events.containing(last.id)) {
+                told["until"] = json!(until);
+            }
+            if let Some(account) = &account {
+                told["notes"] = json!(account.notes(position));
+            }
+            Some(told)
+        });
+        let chains = chains.iter().map(|chain| {
+            chain.iter().filter_map(|record| events.containing(*record)).collect::<BTreeSet<_>>()
+        });
+        let mut about = about(report);
+        about["story"] = story.collect();
+        about["questions"] = json!(questions::data(report, &events));
+        about["chains"] = json!(chains.collect::<Vec<_>>());
+        about["figure"] = json!(figure);
+        RunData { about, events }
+    }
 }
 
 /// What a page knows of a run besides its events, still without a story and a figure.
@@ -258,7 +266,7 @@ fn about(report: &Report) -> Value {
         "nodes": trace.node_list.iter().map(|(_, node)| &node.name).collect::<Vec<_>>(),
         "clients": clients.map(|(_, node)| &node.name).collect::<Vec<_>>(),
         "kinds": trace.node_list.iter().map(|(_, node)| &node.kind).collect::<Vec<_>>(),
-    "end": trace.end.nanos(),
+        "end": trace.end.nanos(),
         "epoch": translate(trace.lexicon.epoch),
         "epochSign": trace.lexicon.epoch_sign,
         "firstIndex": Positions::of(trace).first,

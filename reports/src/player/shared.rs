@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use super::page::{common_style, escaped, page_with_style, translated};
-use super::{ENGINE_LINK, STYLE, data_elements, packed, run_data, script};
+use super::{ENGINE_LINK, STYLE, data_elements, packed, run_data_by_size, script};
 use crate::figure::{self, Drawing};
 use crate::lang::translate;
 use crate::preset::{Options, Preset, Theme};
@@ -18,7 +18,7 @@ const HIDE_TITLE: &str = "document.documentElement.dataset.headline = document.t
 /// A longer run keeps the events nearest to its story: long runs would be most of a gallery.
 const RUN_BYTES_MAX: usize = 70_000;
 /// More events rarely fit into these bytes, and packing them in vain takes long.
-const EVENTS_MAX: usize = 5_000;
+const EVENTS_MAX: usize = 3_000;
 /// A run keeps this many events, whatever their size.
 const EVENTS_MIN: usize = 500;
 /// Higher levels take much longer and gain little.
@@ -130,9 +130,10 @@ pub fn laboratory_page(data: &str, twin: Option<Link>) -> String {
 
 /// The packed run, with as many events as fit.
 fn small_run(report: &Report, story: &Story, figure: &str) -> String {
+    let run_data = run_data_by_size(report, story, figure);
     let mut events_max = EVENTS_MAX;
     loop {
-        let run = run_data(report, story, figure, events_max);
+        let run = run_data(events_max);
         let events = run.events.count().min(events_max);
         let text = packed(&serde_json::to_string(&[run]).unwrap_or_default(), COMPRESSION_LEVEL);
         if text.len() <= RUN_BYTES_MAX || events <= EVENTS_MIN {

@@ -22,7 +22,7 @@ impl Duration {
         }
     }
 
-    /// The rounded duration for a table or a measure in a figure. Unlike in [`spoken`](Self::spoken),
+    /// The rounded duration for a table or a measure in a figure. Unlike in `spoken`,
     /// seconds always have one decimal, so that lengths compare at a glance: `190 ms`, `2.0 s`.
     #[doc(hidden)]
     pub fn tabular(self) -> String {

@@ -74,7 +74,7 @@ pub(super) struct Tick<'a> {
     pub(super) hello: Hello,
     /// Whether replicas are to send `INFO` more often.
     pub(super) is_urgent: bool,
-    /// Whether the Sentinel decides nothing.
+    /// Whether the Sentinel is in TILT, in which it trusts no elapsed time.
     pub(super) is_tilt: bool,
     /// The length of the TILT that ends with this tick.
     pub(super) ended_tilt: Option<Duration>,

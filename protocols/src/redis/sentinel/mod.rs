@@ -26,7 +26,7 @@
 //! it is down; *ODOWN* means that `quorum` Sentinels share this opinion of the master. The
 //! *current epoch* is the greatest one known, the *leader epoch* that of the last vote, and the
 //! *configuration epoch* that of the failover which chose the master. In *TILT*, after a jump of
-//! its clock, a Sentinel decides nothing.
+//! its clock, a Sentinel starts no failover and reports no master as down, but still votes.
 //!
 //! `emit` and `explain` only describe the run. A *mutant* is a deliberate bug: `cx.mutant(..)` is
 //! false in a correct Sentinel.

@@ -111,15 +111,7 @@ impl Sentinel {
             return;
         }
 
-        // Another leader may have promoted this replica, and a demotion would undo that failover.
-        // So the own master must be healthy, and a hello message must have had time to arrive.
-        let mut delay = CONVERT_DELAY;
-        if cx.mutant(CONVERT_EARLY) {
-            delay = Duration::ZERO;
-        } else if !self.is_master_sane(now) {
-            return;
-        }
-
+        let Some(delay) = self.delay_of_demotion(cx, now) else { return };
         let Some(instance) = self.instance_mut(node) else { return };
         let time_as_master = now.since(instance.info.role_since);
         if !instance.was_up_for(now, delay) || time_as_master <= delay {
@@ -132,6 +124,17 @@ impl Sentinel {
             let wrong = tenths(time_as_master);
             out.emit(Fact::Sentinel(SentinelEvent::ConvertToSlave { now, of, master, wrong }));
         }
+    }
+
+    /// Returns how long a second master is left alone; `None` while the own master is unhealthy.
+    ///
+    /// Another leader may have promoted it, and a demotion would undo that failover. The hello
+    /// message of that leader must have had time to arrive.
+    fn delay_of_demotion(&self, cx: &Cx<'_>, now: Instant) -> Option<Duration> {
+        if cx.mutant(CONVERT_EARLY) {
+            return Some(Duration::ZERO);
+        }
+        if self.is_master_sane(now) { Some(CONVERT_DELAY) } else { None }
     }
 
     /// Corrects a replica that has followed another master for a long time.

@@ -47,8 +47,13 @@ impl Server {
     /// disk (`readSyncBulkPayload`).
     ///
     /// Not earlier: if the master fails during the transfer, the old data may be the last copy.
-    pub(super) fn on_received_synced(&mut self, cx: &Cx<'_>, ticket: Ticket, out: &mut Out) {
-        // Each completed write arrives here. The ticket identifies that of the snapshot.
+    pub(super) fn on_received_snapshot_on_disk(
+        &mut self,
+        cx: &Cx<'_>,
+        ticket: Ticket,
+        out: &mut Out,
+    ) {
+        // Other writes arrive here, too. The ticket identifies that of the snapshot.
         let Some(master) = &mut self.master else { return };
         let LinkState::Transfer(position) = master.state else { return };
         let Some(received) = master.received.take_if(|received| received.sync == ticket) else {

@@ -161,7 +161,7 @@ impl Server {
             Event::Synced(ticket) => {
                 self.on_append_only_synced(cx, ticket, out);
                 self.on_snapshot_synced(cx, ticket, out);
-                self.on_received_synced(cx, ticket, out);
+                self.on_received_snapshot_on_disk(cx, ticket, out);
                 self.end_sync(cx, Some(ticket), out);
             }
             // A failed write leaves the old file, which the next start reads.

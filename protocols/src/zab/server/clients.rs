@@ -186,23 +186,24 @@ impl Server {
         }
 
         // A new session gets a unique number.
-        let known = session.unwrap_or_else(|| Session { client, number: cx.nonce() });
+        let is_new = session.is_none();
+        let session = session.unwrap_or_else(|| Session { client, number: cx.nonce() });
         if let Some(connection) = self.clients.open.get_mut(&client) {
-            connection.session = Some(known);
+            connection.session = Some(session);
         }
 
         // Only the leader creates a session, or confirms that one is still open. In each case,
         // `on_revalidated` replies to the client.
-        match (&mut self.role, session) {
-            (Role::Leader(_), None) => self.create_session(cx, (known, timeout), self.id, out),
-            (Role::Leader(leader), Some(session)) => {
+        match &mut self.role {
+            Role::Leader(_) if is_new => self.create_session(cx, (session, timeout), self.id, out),
+            Role::Leader(leader) => {
                 let is_open = leader.sessions.move_to(cx, session, self.id);
                 self.on_revalidated(session, is_open, out);
             }
-            (Role::Learner(_) | Role::Looking, None) => {
-                self.to_leader_now(Message::CreateSession { session: known, timeout }, out);
+            Role::Learner(_) | Role::Looking if is_new => {
+                self.to_leader_now(Message::CreateSession { session, timeout }, out);
             }
-            (Role::Learner(_) | Role::Looking, Some(session)) => {
+            Role::Learner(_) | Role::Looking => {
                 self.to_leader_now(Message::Revalidate { session }, out);
             }
         }

@@ -157,7 +157,7 @@ impl Server {
     }
 
     /// Handles the vote of another server: answers it if the sender lags behind, and counts it
-    /// during an election (`FastLeaderElection.lookForLeader`).
+    /// during an election (`WorkerReceiver.run` and `lookForLeader` of `FastLeaderElection`).
     pub(super) fn on_notification(
         &mut self,
         cx: &mut Cx<'_>,

@@ -219,7 +219,7 @@ impl Server {
 
     /// Handles NEWLEADER: stores the history, then the epoch, then acknowledges both
     /// (`Learner.syncWithLeader`). The paper stores both atomically; here the order makes a crash
-    /// in between harmless.
+    /// in between harmless. After a DIFF, ZooKeeper 3.8.4 has the opposite order.
     fn on_new_leader(&mut self, cx: &mut Cx<'_>, epoch: u64, out: &mut Out) {
         let Role::Learner(learner) = &self.role else { return };
         assert_ne!(learner.phase, Phase::Discovery, "NEWLEADER follows LEADERINFO");

@@ -27,6 +27,7 @@ impl Process {
     /// Waits for the marks of all lines that were written, or for the end of the program. Returns
     /// the complete lines that it has written meanwhile.
     pub(in crate::external) fn finish_step(&mut self) -> Result<String, Stall> {
+        self.set_paused(false);
         let began = Instant::now();
         let mut last_run = None;
         loop {

@@ -138,7 +138,7 @@ impl<'a> Gate<'a> {
             Some(_) if prefix == Prefix::Migration => return None,
             Some(Migration::Migrating(_)) if self.omits_ask_by_mutant => {}
             // The source: a missing key may be at the target already. The redirect is `ASK`, not
-            // `MOVED`, because other keys of the slot are still here.
+            // `MOVED`, because other keys of the slot may still be here.
             Some(Migration::Migrating(target)) if owner == self.id && !keys().all(exists) => {
                 let is_split = keys().any(exists);
                 return if is_split { refuse(TRY_AGAIN) } else { Some(self.ask(slot, *target)) };

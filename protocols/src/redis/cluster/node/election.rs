@@ -345,7 +345,7 @@ impl Member {
     }
 
     /// Makes this replica the master of its shard, with the epoch of the election as its
-    /// `configEpoch` (`clusterFailoverReplaceYourMaster`).
+    /// `configEpoch` (`clusterHandleSlaveFailover`, `clusterFailoverReplaceYourMaster`).
     ///
     /// That epoch is greater than the old master's, so each node prefers the new claim to the
     /// slots. So does the old master when it returns.

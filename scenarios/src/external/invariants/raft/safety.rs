@@ -72,7 +72,8 @@ impl<'a> Change<'a> {
     /// Fails with what the server does, and with what an earlier step did.
     fn contradicts<T>(&self, does: &str, earlier: &Seen<T>, did: &str) -> Checked {
         let name = self.nodes.name(self.server);
-        let other = self.nodes.name(earlier.server);
+        let other =
+            if earlier.server == self.server { "it" } else { self.nodes.name(earlier.server) };
         let sides = vec![
             Evidence::new(earlier.server, earlier.event, did),
             Evidence::new(self.server, self.event, does),
