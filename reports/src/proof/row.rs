@@ -327,7 +327,14 @@ fn describe<'t>(index: &Index<'t>, step: &'t TraceEvent, is_liveness: bool, row:
     for sentence in caption.into_iter().chain(blocked) {
         row.note(Tone::Caption, one_line(&sentence));
     }
-    facts.retain(|(_, fact)| !fact.details.is_empty() && !own_code::is_of_client(index, step));
+    facts.retain(|(_, fact)| !fact.details.is_empty());
+    if own_code::is_of_client(index, step) {
+        facts.clear();
+    } else if index.is_own_code {
+        // Their captions, or the changes of the state, have these values already.
+        let shows_state = index.shows_state(step);
+        facts.retain(|(_, it)| it.caption.is_none() || (it.weight < CAPTION_MIN && !shows_state));
+    }
     facts.order_by(|(_, fact)| std::cmp::Reverse(fact.details.len()));
     facts.truncate(FACTS_MAX);
     facts.order_by(|(event, _)| event.id);

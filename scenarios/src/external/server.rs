@@ -27,8 +27,9 @@ const RETURNED_ERRORS_MAX: u64 = 20;
 /// The longest sleep, about a month.
 const SLEEP_MS_MAX: u64 = 1 << 31;
 
-/// The lines of stderr that the row of a step shows.
-const LOGGED_LINES_MAX: usize = 3;
+/// The row of a step shows this many lines from each end of its stderr. A stack trace has its
+/// cause first in Go, and last in Python.
+const LOGGED_LINES: usize = 4;
 
 /// One incarnation of a server.
 #[derive(Debug)]
@@ -230,7 +231,11 @@ impl Server {
         self.alarm.follow(step, self.process.next_timer);
 
         let log = String::from_utf8_lossy(self.process.take_recent_log());
-        for line in log.lines().filter(|line| !line.trim().is_empty()).take(LOGGED_LINES_MAX) {
+        let mut lines: Vec<&str> = log.lines().filter(|line| !line.trim().is_empty()).collect();
+        if lines.len() > 2 * LOGGED_LINES {
+            lines.splice(LOGGED_LINES..lines.len() - LOGGED_LINES, ["…"]);
+        }
+        for line in lines {
             step.out.explain(|| Meaning::Logs(excerpt(line, 150)));
         }
 
