@@ -103,15 +103,25 @@ pub(super) fn futile_settings(
 }
 
 /// The number of masters that have slots when a cluster starts.
-pub(super) fn shards(node_list: &NodeList<RedisRole>) -> u64 {
+pub(super) fn shards(config: &RedisConfig, node_list: &NodeList<RedisRole>) -> u64 {
     let mut masters = 0;
     let mut with_own_slots = 0;
+    let mut has_replicas = false;
     for (_, node_spec) in node_list.iter() {
         let RedisRole::Server(server) = &node_spec.role else { continue };
         masters += u64::from(server.replica_of.is_none() && !server.cluster.joins);
         with_own_slots += u64::from(server.cluster.slots.is_some());
+        has_replicas |= server.replica_of.is_some() && !server.cluster.joins;
     }
-    if with_own_slots > 0 { with_own_slots } else { masters }
+
+    if with_own_slots > 0 {
+        with_own_slots
+    } else if has_replicas {
+        masters
+    } else {
+        // Without stated roles, the servers are divided into shards of equal size.
+        masters / (u64::from(config.cluster.replicas) + 1)
+    }
 }
 
 /// The number of replicas that each master can have at the same time.

@@ -259,7 +259,10 @@ impl Departures {
         let receiver = delivery.memory(delivery.to).and_then(RaftNode::server);
         let is_leaving = receiver.is_some_and(|server| {
             let (removal, members) = server.configs.latest();
+            // Later entries can keep the peer's window full, and then etcd sends it nothing.
+            let unacknowledged = server.durable.log.last_index().saturating_sub(*index);
             matches!(server.role, Role::Leader(_))
+                && unacknowledged < u64::from(delivery.config().max_inflight)
                 && (server.commit + 1..=*index).contains(removal)
                 && !members.is_voter(server.id)
         });

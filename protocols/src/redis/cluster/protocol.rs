@@ -133,7 +133,7 @@ impl Protocol for RedisCluster {
         node_list: &NodeList<RedisRole>,
         _: &Link,
     ) -> Option<String> {
-        nodes::futile_settings(config, node_list, nodes::shards(node_list))
+        nodes::futile_settings(config, node_list, nodes::shards(config, node_list))
     }
 
     fn failure_timeout(config: &RedisConfig) -> Option<Duration> {

@@ -73,6 +73,12 @@ fn a_member_of_etcd_that_has_missed_its_removal_exits() {
 }
 
 #[test]
+fn a_removed_leader_of_etcd_owes_no_commit_to_peers_with_full_windows() {
+    let sweep = "sweep raft-chaos@etcd-members --randomize --seeds 110..120";
+    assert_result(&Folder::new("plain"), sweep, 0, "passed");
+}
+
+#[test]
 fn a_workload_that_never_succeeds_does_not_pass() {
     let folder = Folder::new("plain");
     let file = r#"{"protocol": "redis-cluster", "workload": {"mix": {"write": 1}},
