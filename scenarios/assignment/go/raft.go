@@ -10,6 +10,7 @@ const (
 )
 
 // Message is what servers send to each other. Add the fields that you need, with capital initials.
+// With the tag `json:",omitempty"`, figures leave out a field that a message does not use.
 type Message struct {
 	Type string `json:"type"`
 	Term int    `json:"term"`

@@ -46,8 +46,8 @@ pub(crate) fn with_example(problem: Problem) -> Problem {
         return problem.hint(hint.to_owned());
     }
 
-    if counts_replicas(&problem, &keys) {
-        return problem.hint("each node is a replica: `\"nodes\": 5` sets their number".to_owned());
+    if let Some(hint) = for_guessed_field(&problem, &keys) {
+        return problem.hint(hint.to_owned());
     }
 
     if problem.what.contains("map with a single key") && keys.last().is_some_and(|key| key == "do")
@@ -76,11 +76,23 @@ pub(crate) fn with_example(problem: Problem) -> Problem {
     problem
 }
 
-/// True for a number of replicas among the settings of quorums, which have none.
-fn counts_replicas(problem: &Problem, keys: &[String]) -> bool {
-    let Some(field) = keys.last() else { return false };
-    let is_of_quorums = problem.hint.as_ref().is_some_and(|hint| hint.contains("`versions`"));
-    is_of_quorums && ["n", "replicas", "replication_factor"].contains(&field.as_str())
+/// Says what to write for a field that textbooks or other tools suggest.
+fn for_guessed_field(problem: &Problem, keys: &[String]) -> Option<&'static str> {
+    let known = problem.hint.as_ref()?;
+    let is_of_quorums = known.contains("`versions`");
+    let is_of_operation = known.starts_with("there is `key`") && keys.first()? == "steps";
+    match keys.last()?.as_str() {
+        "n" | "replicas" | "replication_factor" if is_of_quorums => {
+            Some(r#"each node is a replica: `"nodes": 5` sets their number"#)
+        }
+        "r" if is_of_quorums => Some("did you mean `read_quorum`?"),
+        "w" if is_of_quorums => Some("did you mean `write_quorum`?"),
+        "to" | "from" | "node" | "server" if is_of_operation => Some(
+            "an operation names its `client`, which has its server in `nodes`: \
+             `{\"name\": \"c2\", \"role\": {\"client\": {\"contact\": \"n2\"}}}`",
+        ),
+        _ => None,
+    }
 }
 
 /// In Redis, master and replica are states. Plain servers in their place would all be masters.

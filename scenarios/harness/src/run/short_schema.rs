@@ -72,7 +72,7 @@ fn short_actions(long_operations: &Value) -> Value {
     let word = json!({ "type": "string" });
     let words = json!({ "type": ["string", "array"], "items": word });
     let groups = json!({ "type": ["string", "array"], "items": words });
-    let mut faults = json!({ "isolate": words, "partition": groups });
+    let mut faults = json!({ "isolate": words, "partition": groups, "admin": word });
     for (field, actions) in MAIN_FIELDS {
         for action in actions {
             faults[*action] = match field {

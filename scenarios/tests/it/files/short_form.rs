@@ -204,3 +204,25 @@ fn a_message_says_what_to_write() {
         assert_result(folder.file("s.json", &SIX_LINES.replace(old, new)), "s.json", code, part);
     }
 }
+
+#[test]
+fn a_command_alone_goes_to_the_leader() {
+    let file = changed(&["steps.1.do={admin:transfer to n2}"]);
+    assert_eq!(file["steps"][1]["do"]["admin"]["node"], "leader");
+}
+
+#[test]
+fn a_guessed_field_gets_the_real_one() {
+    let folder = Folder::new("guessed");
+    for (file, hint) in [
+        (r#"{"protocl": "raft"}"#, "did you mean `protocol`?"),
+        (r#"{"protocol": "quorum", "config": {"w": 1}}"#, "did you mean `write_quorum`?"),
+        (r#"{"protocol": "cassandra", "config": {"n": 5}}"#, "each node is a replica"),
+        (
+            r#"{"protocol": "zab", "steps": [{"do": {"read": {"key": "x", "to": "n2"}}}]}"#,
+            "contact",
+        ),
+    ] {
+        assert_result(folder.file("a.json", file), "a.json", 2, hint);
+    }
+}

@@ -29,6 +29,18 @@ const MISTAKES: &[Mistake] = &[
         stage: 1,
         violates: &["election-majority", "election-safety"],
     },
+    Mistake {
+        right: r#"prev = append["prev"]"#,
+        wrong: r#"prev = append["prev"]; self.voted_for = None"#,
+        stage: 1,
+        violates: &["persistent-state"],
+    },
+    Mistake {
+        right: r#"if self.role != "leader":"#,
+        wrong: r#"if self.role != "leader" or command["type"] == "read":"#,
+        stage: 2,
+        violates: &["each-type-succeeds"],
+    },
     Mistake { right: "0.05", wrong: "0.5", stage: 1, violates: &["election-liveness"] },
     Mistake {
         right: " and is_up_to_date",

@@ -187,6 +187,12 @@ fn expand_action(document: &mut Document, action: &Path) {
     if name == "isolate" || name == "partition" {
         document.relocate(&action.key("isolate"), &action.key("partition"));
         expand_partition(document, &action.key("partition"));
+    } else if fields.get("admin").is_some_and(Value::is_string) {
+        // A command alone is for the leader.
+        let admin = action.key("admin");
+        document.wrap_word(&admin, "command");
+        document.replace(&admin.key("node"), json!("leader"));
+        document.note_move(&admin, &admin.key("node"));
     } else if let Some(field) = main_field(&name) {
         document.wrap_word(&action.key(&name), field);
     }

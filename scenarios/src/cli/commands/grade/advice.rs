@@ -8,26 +8,68 @@ use sim_engine::Duration;
 
 use crate::cli::course::course_file;
 
-/// Each invariant with the rules of the chapter on Raft whose breach usually violates it.
-const RULES: &[(&str, &[u8])] = &[
-    ("election-liveness", &[1]),
-    ("vote-uniqueness", &[2]),
-    ("election-safety", &[2]),
-    ("election-majority", &[2, 4]),
-    ("persistent-state", &[2, 4]),
-    ("election-restriction", &[3]),
-    ("leader-completeness", &[3]),
-    ("entries-from-leader", &[4, 5]),
-    ("leader-append-only", &[4, 5]),
-    ("log-matching", &[5]),
-    ("committed-log-append-only", &[5]),
-    ("state-machine-safety", &[5]),
-    ("followers-catch-up", &[5]),
-    ("persistent-log", &[6]),
-    ("durability", &[6]),
-    ("requests-succeed", &[5, 6]),
-    ("current-term-commit", &[7]),
-    ("linearizability", &[6, 9]),
+/// Each invariant with the rules of the chapter on Raft that it concerns, and its usual cause.
+const RULES: &[(&str, &[u8], &str)] = &[
+    ("node-protocol", &[], "your program has crashed, or printed; `replay` shows its stderr"),
+    (
+        "election-liveness",
+        &[1],
+        "a timer is not random, not set after a change of role, or not restarted",
+    ),
+    ("vote-uniqueness", &[2], "votedFor is not checked, not set, or cleared within a term"),
+    ("election-safety", &[2], "a server has voted twice, or votes are miscounted"),
+    (
+        "election-majority",
+        &[2, 4],
+        "count different voters of this term, and require more than half",
+    ),
+    (
+        "persistent-state",
+        &[2, 4],
+        "save each new term and vote; only a higher term clears the vote",
+    ),
+    (
+        "election-restriction",
+        &[3],
+        "compare the last terms first, and the lengths only if these are equal",
+    ),
+    (
+        "leader-completeness",
+        &[3],
+        "an outdated candidate has won, or the entry was committed too early",
+    ),
+    (
+        "entries-from-leader",
+        &[4, 5],
+        "an old leader is obeyed, or entries are stored at wrong indexes",
+    ),
+    ("leader-append-only", &[4, 5], "a leader accepts the AppendEntries of another one"),
+    ("log-matching", &[5], "check the preceding entry, and delete all that follows a conflict"),
+    (
+        "committed-log-append-only",
+        &[5],
+        "truncate only at a conflict: a late message has fewer entries",
+    ),
+    (
+        "state-machine-safety",
+        &[5],
+        "check heartbeats, too, and commit only what the message confirms",
+    ),
+    (
+        "followers-catch-up",
+        &[5],
+        "nextIndex does not go back, or the commit index is not passed on",
+    ),
+    ("persistent-log", &[6], "save the log after each change, on the leader, too"),
+    ("durability", &[6], "matchIndex may count only what a reply of this term has confirmed"),
+    ("requests-succeed", &[6], "entries are not committed, or the leader does not reply"),
+    ("each-type-succeeds", &[6], "commit, apply and answer each type of command"),
+    ("current-term-commit", &[7], "check the term of an entry before you count its copies"),
+    (
+        "linearizability",
+        &[6],
+        "apply each entry once, reply after that, and refuse no appended command",
+    ),
 ];
 
 /// The lines about a sweep that has not passed. The first continues that of its stage.
@@ -42,8 +84,10 @@ pub(super) fn of(summary: &SweepSummary) -> String {
         format!("`{invariant}` is violated in {}, seed {first_seed}", summary.scenario),
         format!("at {at}: {why}"),
     ];
-    let numbers = RULES.iter().filter(|(name, _)| name == invariant).flat_map(|(_, rules)| *rules);
-    lines.extend(numbers.filter_map(|number| rule(*number)));
+    if let Some((_, numbers, cause)) = RULES.iter().find(|(name, ..)| name == invariant) {
+        lines.push(format!("hint      {cause}"));
+        lines.extend(numbers.iter().filter_map(|number| rule(*number)));
+    }
     if let Some(file) = &first.failure {
         lines.push(format!("your run  {}", Path::new(file).with_extension("svg").display()));
         lines.push(format!("repeat    {PROGRAM} replay {}", quoted(file)));
@@ -56,7 +100,8 @@ pub(super) fn of(summary: &SweepSummary) -> String {
 /// Sorts causes before their consequences: by time, and without a leader no request succeeds.
 fn order(violated: &Violated) -> impl Ord + use<> {
     let time = violated.at.replace(' ', "").parse::<Duration>().ok();
-    (violated.first_seed, time, violated.invariant == "requests-succeed")
+    let is_of_clients = ["requests-succeed", "each-type-succeeds"].contains(&&*violated.invariant);
+    (violated.first_seed, time, is_of_clients)
 }
 
 /// The title of a rule and the command that draws its figure, from the text of the chapter.
@@ -77,7 +122,7 @@ mod tests {
 
     #[test]
     fn each_invariant_and_rule_exists() {
-        for (name, numbers) in RULES {
+        for (name, numbers, _) in RULES {
             assert!(crate::external::External::INVARIANTS.iter().any(|info| info.name == *name));
             assert!(numbers.iter().all(|number| rule(*number).is_some()), "{name}");
         }

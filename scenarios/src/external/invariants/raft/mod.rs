@@ -24,7 +24,7 @@ pub(super) const FOLLOWERS_CATCH_UP: InvariantInfo = of_our_raft("followers-catc
 const PERSISTENT_STATE: InvariantInfo = kit::safety(
     "persistent-state",
     "term and vote are kept",
-    "the term of a server never decreases, and its vote survives a restart",
+    "the term of a server never decreases, and it keeps its vote of a term, also in a restart",
 );
 const PERSISTENT_LOG: InvariantInfo = kit::safety(
     "persistent-log",

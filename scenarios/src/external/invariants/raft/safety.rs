@@ -90,13 +90,16 @@ pub(super) fn persistent_state(change: &Change<'_>) -> Checked {
         let does = format!("goes back to term {}", new.term);
         return change.contradicts(&does, earlier, &format!("was in term {}", old.term));
     }
-    if change.is_start
+    // A candidate that has given up needs its own vote no more.
+    let is_needed = change.is_start || old.vote != Some(change.server);
+    if let Some(candidate) = old.vote
         && new.term == old.term
-        && new.vote != old.vote
-        && let Some(candidate) = old.vote
+        && new.vote.is_none()
+        && is_needed
     {
+        let does = if change.is_start { "restarts without its vote" } else { "clears its vote" };
         let did = format!("voted for {} in term {}", change.nodes.name(candidate), old.term);
-        return change.contradicts("restarts without its vote", earlier, &did);
+        return change.contradicts(does, earlier, &did);
     }
     Ok(change.is_start || new.term > old.term)
 }
