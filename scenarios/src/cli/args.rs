@@ -323,7 +323,8 @@ pub(crate) struct MutantsArguments {
     /// Check only mutants of this protocol
     #[arg(long, value_name = "NAME")]
     pub(super) protocol: Option<String>,
-    /// Seeds from A to B-1; N means 0..N [default: 0..2000]
+    /// Seeds from A to B-1; N means 0..N [default: 0..2000; in the catalog, 0..100 for a mutant
+    /// that violates nothing]
     #[arg(long, value_name = "A..B", allow_hyphen_values = true)]
     pub(super) seeds: Option<SeedRange>,
     /// Number of threads [default: number of CPUs]

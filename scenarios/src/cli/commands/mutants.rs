@@ -10,6 +10,7 @@ use partitura::run::Entry;
 use partitura::sweep::panics_are_results;
 use reports::sweep::count;
 use serde::Serialize;
+use sim_engine::{MutantClass, MutantInfo};
 
 use crate::catalog;
 use crate::cli::advice;
@@ -31,6 +32,8 @@ struct Mutants<'v> {
 
 /// The seeds without `--seeds`.
 const SEEDS: SeedRange = SeedRange { from: 0, to: 2_000 };
+/// Those of an equivalent mutant in the catalog. No violation ends its search, so it runs them all.
+const SEEDS_OF_EQUIVALENT: u64 = 100;
 
 pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
     let seeds = arguments.seeds.unwrap_or(SEEDS);
@@ -57,7 +60,7 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
                 let changes = changes(Some(system), &sets, Some(info.mutant.0));
                 format!("{} --seed {seed}", command(scenario, &changes))
             };
-            let seeds = (seeds.from, seeds.to);
+            let seeds = seeds_of(info, seeds, uses_known_runs);
             let repeat = minimizes.then_some::<Repeat<'_>>(&repeat);
             let hunt =
                 |stages: &[Stage], seeds| catch(entry.name, info, stages, seeds, &workers, repeat);
@@ -101,6 +104,14 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
     }
     let verdict = if is_text { verdict_of(code, &score(&verdicts)) } else { String::new() };
     Ok(mishaps.report(Answer { out, verdict, code, ..Answer::default() }))
+}
+
+/// The first seed for a mutant, and the one after the last.
+const fn seeds_of(info: &MutantInfo, seeds: SeedRange, uses_known_runs: bool) -> (u64, u64) {
+    if uses_known_runs && matches!(info.class, MutantClass::Equivalent(_)) {
+        return (0, SEEDS_OF_EQUIVALENT);
+    }
+    (seeds.from, seeds.to)
 }
 
 /// A stage and a seed of the catalog that have caught a mutant before.

@@ -21,7 +21,7 @@ const RULES: &[(&str, &[u8], &str)] = &[
     (
         "election-majority",
         &[2, 4],
-        "count different voters of this term, and require more than half",
+        "require more than half of the voters in this term, and step down in a later one",
     ),
     (
         "persistent-state",
@@ -53,7 +53,7 @@ const RULES: &[(&str, &[u8], &str)] = &[
     (
         "state-machine-safety",
         &[5],
-        "check heartbeats, too, and commit only what the message confirms",
+        "replace conflicting entries, and commit only those that a message confirms",
     ),
     (
         "followers-catch-up",
@@ -61,14 +61,18 @@ const RULES: &[(&str, &[u8], &str)] = &[
         "nextIndex does not go back, or the commit index is not passed on",
     ),
     ("persistent-log", &[6], "save the log after each change, on the leader, too"),
-    ("durability", &[6], "matchIndex may count only what a reply of this term has confirmed"),
+    (
+        "durability",
+        &[6],
+        "require more than half, and count only what replies of this term confirm",
+    ),
     ("requests-succeed", &[6], "entries are not committed, or the leader does not reply"),
     ("each-type-succeeds", &[6], "commit, apply and answer each type of command"),
     ("current-term-commit", &[7], "check the term of an entry before you count its copies"),
     (
         "linearizability",
         &[6],
-        "apply each entry once, reply after that, and refuse no appended command",
+        "apply each entry once after each start, and refuse no appended command",
     ),
 ];
 
