@@ -230,7 +230,8 @@ test("a switch agrees with the settings", async () => {
     assert.equal(await page.isChecked(`#rule-${rule}`), isOn, query);
     await page.$eval(`#rule-${rule}`, (box) => box.click());
     await settled();
-    assert.equal(await page.locator("#rules .off").count(), isOn ? 1 : 0, query);
+    // Without overlapping quorums, versions come from clocks, so the rule of versions is off, too.
+    assert.equal(await page.locator("#rules .off").count(), isOn ? 2 : 0, query);
   }
 });
 
@@ -259,7 +260,8 @@ test("the controls of Keep change only the figure", async () => {
   const before = await save();
   await page.click("#figureEditor summary");
   await page.selectOption("[name=view] select", "to-scale");
-  await page.uncheck("[name=lanes] [aria-label=c2]");
+  assert(await page.isChecked("[name=lanes] [aria-label=n1]"));
+  await page.uncheck("[name=lanes] [aria-label=n1]");
   await page.fill("[name=from]", "450");
   const crash = page.locator("[name=captions] [value*='crashes']");
   await crash.fill("Mine");
@@ -267,7 +269,7 @@ test("the controls of Keep change only the figure", async () => {
   await page.waitForSelector("dialog img[src*=Mine]");
   const { digest, file: { figure } } = await save();
   assert.equal(digest, before.digest);
-  assert.deepEqual([figure.view, figure.window.from, figure.lanes.includes("c2")], ["to-scale", "450ms", false]);
+  assert.deepEqual([figure.view, figure.window.from, figure.lanes.includes("n1")], ["to-scale", "450ms", false]);
   await page.keyboard.press("Escape");
 });
 
