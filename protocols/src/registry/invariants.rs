@@ -1,5 +1,9 @@
 //! The lists of a registry become right after faults. Both properties compare the lookups of
 //! clients with the processes that run, and measure for how long these differ.
+//!
+//! They judge only the lookups that succeed. Consul and the ZooKeeper registry therefore also check
+//! `operations-succeed`, which is suspended whenever `live-instances-listed` is. Eureka does not:
+//! its clients answer from their own copies, so a lookup cannot fail.
 
 use std::marker::PhantomData;
 

@@ -34,6 +34,10 @@ pub trait Recovers: Node {
 
     /// Returns `true` if an operation can end without success for this reason in a system without
     /// faults.
+    ///
+    /// `operations-succeed` ignores such failures. By default, they are those of a `cas`, a
+    /// transfer, a lock operation or a custom operation other than a deletion, because the data can
+    /// refuse these.
     fn may_fail(_recovery: &Recovery<'_, Self>, record: &OperationRecord, _reason: &str) -> bool {
         record.operation.has_condition()
     }

@@ -1,5 +1,19 @@
 //! After a recovery, operations succeed again. A reply alone is not enough: a system that refuses
 //! or aborts everything answers all requests.
+//!
+//! `operations-succeed` judges reads and updates separately, for each key and for all keys
+//! together. They must succeed after `Recovers::settling_time`, by default three quarters of the
+//! recovery. The property is violated if none succeeds after that time, the last two or more have
+//! failed, and the last one began after that time. An unknown outcome is a failure, too, unless the
+//! client has given up within four round trips.
+//!
+//! If operations have only failed, but none began late enough, the recovery goes on. A success in
+//! the last quarter counts even before the worst case, unless a failure follows it.
+//!
+//! A recovery that ends before the worst case can have too few operations to show a defect, so one
+//! failure without any success also lets it go on. Without such a failure, the property is then
+//! suspended if no operation ends in the last quarter, or if all updates fail for reasons that
+//! `Recovers::may_fail` allows. If there are 16 or more such updates, the recovery goes on instead.
 
 use std::collections::BTreeMap;
 use std::marker::PhantomData;

@@ -1,4 +1,8 @@
 //! When transactions must commit after a recovery.
+//!
+//! `operations-succeed` ignores the aborts that need no fault: that of a `cas`, of a transfer whose
+//! account can lack the amount, and of a transaction that overlaps another one on a key.
+//! `has_rival` has the exception for transactions that all abort.
 
 use sim_engine::{
     DiskSpec, Duration, Ending, Key, Link, NodeId, NodeList, Operation, OperationRecord, Phase,

@@ -1,4 +1,10 @@
 //! A decision that one participant has reaches the nodes that can ask for it.
+//!
+//! `decisions-spread` judges only the decisions that a participant has on disk when a recovery
+//! begins. The coordinator must learn them if all participants have recovered. With two phases, so
+//! must a participant in doubt: by cooperative termination, or from a backup if a round trip is
+//! shorter than `collect_timeout`. The property has no worst case on a network with `loss`, because
+//! any number of inquiries can be lost.
 
 use sim_engine::{Delivery, Instant, Invariant, Look, Moment, NodeId, VecMap, Violation};
 

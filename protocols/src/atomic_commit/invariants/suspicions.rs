@@ -2,6 +2,19 @@
 //!
 //! Skeen's protocol assumes that a message arrives in time unless its sender has crashed. It may
 //! decide a transaction both ways only if a node has decided it while this was not true.
+//!
+//! A decision is exempt only if its timeout has elapsed or the clock of its node was wrong, because
+//! a node that gives up early has a bug:
+//!
+//! - To decide without the reply of a node that is up, the coordinator must have waited for
+//!   `vote_timeout`, and a participant that took over for `collect_timeout`.
+//! - To take over from a leader that is up, a participant must have waited for `doubt_timeout`. The
+//!   wait counts from the last PRE-COMMIT or inquiry of a leader that reached it in doubt, or else
+//!   from the begin of the transaction.
+//! - To decide by its own timeout, a participant must have waited in the same way.
+//!
+//! Two cases need no such evidence: the PRE-COMMIT of an earlier leader arrives after a takeover,
+//! or a leader with all votes logs a commit while its PRE-COMMIT still waits for the disk.
 
 use std::sync::Arc;
 

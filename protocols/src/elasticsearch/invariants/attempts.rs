@@ -1,4 +1,8 @@
 //! The attempts to allocate a copy, by the committed routing tables instead of their counters.
+//!
+//! `allocation_max_retries` suspends `copies-converge` only if the committed states contain enough
+//! assignments of the shard that never started, so a wrong counter excuses nothing. With Zen, an
+//! assignment counts even if its copy starts later.
 
 use std::collections::BTreeSet;
 

@@ -132,6 +132,9 @@ impl Lineage {
     }
 
     /// Returns why the copies of a shard can have diverged for good, if they can.
+    ///
+    /// Once two branches have disagreed about a shard, `global-checkpoint` and `copies-converge`
+    /// are exempt for that shard for the rest of the run.
     pub(super) fn split_of(&self, shard: ShardId) -> Option<&'static str> {
         let mut doubts = self.doubts.iter().filter(|doubt| doubt.shard == shard);
         let is_split = |doubt: &&Doubt| matches!(doubt.limit, Limit::SplitBrain | Limit::LostState);

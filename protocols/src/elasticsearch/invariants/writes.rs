@@ -1,4 +1,12 @@
 //! Compares the client history with the translogs of the in-sync copies.
+//!
+//! A lost write is exempt from `acknowledged-writes-survive` only with evidence about that write:
+//!
+//! - With Zen, it ran while two branches of the cluster state disagreed about its shard, or they
+//!   have disagreed at any time and no in-sync copy of that shard is left.
+//! - With `async`, a copy had not synced it when its node or its disk failed.
+//! - With `allocate_stale_primary` or `allocate_empty_primary`, the command named the shard and the
+//!   node, and the write began before all running nodes had applied the forced primary.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,8 @@
 //! Checks the elections and commits of Zen against the messages that their nodes have received.
+//!
+//! A fork is exempt from `cluster-state-lineage` only if no node has selected a master after a
+//! recent pong with a higher version, and `minimum_master_nodes` acceptances have arrived before
+//! each commit. Otherwise the fork can be the result of a bug instead of a limit of Zen.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,8 @@
 //! The RegionServers that are declared dead, and have not been told.
+//!
+//! `reads-are-current` is exempt for the gets of such a process. The exemption ends when the
+//! process receives the news that its session has expired, a `YouAreDeadException` or the refusal
+//! of a new WAL file, because each of these must make it abort.
 
 use std::collections::BTreeSet;
 

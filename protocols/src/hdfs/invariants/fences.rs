@@ -1,4 +1,8 @@
 //! The deposed NameNodes that the configured fencing leaves running.
+//!
+//! A NameNode is deposed once any call has had a later epoch. After it has confirmed a fence, it is
+//! never exempt in the epoch that it had then, because the fence had to stop it. With `sshfence`,
+//! only the epochs up to the last one whose fence came too early are exempt.
 
 use std::collections::{BTreeMap, BTreeSet};
 

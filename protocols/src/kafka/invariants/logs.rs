@@ -1,4 +1,7 @@
 //! The content of logs.
+//!
+//! `log-matching` is exempt only from the offset at which a later controller has let a leader go on
+//! in its epoch, after a power failure or a disk error of that leader.
 
 use sim_engine::{
     EventId, Evidence, Instant, Invariant, InvariantInfo, Meaning, Moment, NodeId, Reads, VecMap,

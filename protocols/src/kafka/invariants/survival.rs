@@ -1,4 +1,15 @@
 //! The writes that producers saw succeed, and why some of them are gone.
+//!
+//! A lost write is exempt from `acknowledged-writes-survive` only with evidence about its record:
+//!
+//! - With `acks=1`, it was not below a high watermark when a later leader began without it, and
+//!   that broker had not confirmed it in a fetch since its start.
+//! - With `acks=0`, it has reached no leader, or was lost as with `acks=1`.
+//! - After an unclean election, the leader that lacks it came from outside the ISR and the ELR.
+//!   With KRaft, none of their members may have been active, because such a member had to be
+//!   elected.
+//! - After a power failure or a disk error, the leader that lacks it had it before, and has kept
+//!   its place in the ISR. A broker that is elected as the last leader needs no such evidence.
 
 use std::collections::{BTreeMap, BTreeSet};
 

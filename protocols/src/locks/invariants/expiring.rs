@@ -1,6 +1,21 @@
 //! The cause of two holders of a lock that is a key or a row.
 //!
 //! Either one of them has outlasted its grants, or a server has lost a key that it had granted.
+//!
+//! `mutual-exclusion` is exempt only with evidence about these two holders, so that an unrelated
+//! fault hides no bug:
+//!
+//! - A pause or a slow processor counts if the grants of a holder have ended on its own clock, and
+//!   the stall has held back its inputs since before that end.
+//! - A wrong clock counts if the key is valid on the clock of the holder, but its whole time to
+//!   live or `restart_delay` has passed on that of the server. It also counts if the timer of the
+//!   holder still runs at an earlier, slower rate.
+//! - A restart counts if a server that granted both locks has crashed with the key, and
+//!   `restart_delay` is shorter than the longest time to live.
+//! - A failover counts if different masters have granted the two locks, or if the server has lost
+//!   the key after it received a snapshot or the stream of a master.
+//! - A foreign release counts if a command has deleted the key of the holder, and `release` or
+//!   `owner_id` does not identify the owner.
 
 use std::collections::BTreeSet;
 

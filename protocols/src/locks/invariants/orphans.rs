@@ -1,4 +1,12 @@
 //! Keys, rows and znodes that stay although no client holds them: the known limits of liveness.
+//!
+//! A wait is exempt from `lock-liveness` only if a server has one of these during that wait:
+//!
+//! - It has a row without an expiry whose client has crashed.
+//! - It has a key without an expiry, because the reply to `SETNX` was lost or late, the `EXPIRE`
+//!   was sent but lost or refused, or a crash came between the two.
+//! - It has a row without an expiry or a lowest znode whose client did not get its reply, and
+//!   `recognizes_own` is false. For a row, a late reply counts as lost.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,9 @@
 //! The times that a recovery needs, and the delays with which clients make progress.
+//!
+//! `lock-liveness` and `clients-reconnect` are suspended while a server, a running client or a
+//! connection between them has a fault, or if the servers end without a common leader. With
+//! Sentinel, the latter requires that a `REPLICAOF NO ONE` has reached a server. If the network or
+//! the disks are too slow for the timeouts of the clients, both properties have no worst case.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,8 @@
 //! The lock is acquired again: a job that never ends leaves no client waiting without a holder.
+//!
+//! The clients of a lock invoke no operations, so `operations-succeed` does not apply. Instead,
+//! while a client repeats its jobs, `lock-liveness` demands an acquisition within two jobs, two
+//! intervals, four timeouts and two tolerated waits.
 
 use sim_engine::{Duration, Instant, Moment, Violation};
 

@@ -1,4 +1,7 @@
 //! The liveness properties, and the conditions under which Paxos makes progress.
+//!
+//! Clients get more time if a proposer has a backlog of its own values, because their commands can
+//! wait behind those.
 
 use sim_engine::{
     Instant, Invariant, InvariantInfo, Look, NodeId, Phase, Reads, Violation, Window,

@@ -1,4 +1,6 @@
 //! A client repairs each outdated reply to a read, but only with `read_repair`.
+//!
+//! `convergence` reports a missing repair. It does not judge a read that writes its value back.
 
 use sim_engine::{
     Delivery, End, EventId, Invariant, Look, Moment, NodeId, NodeList, Reads, VecMap, Violation,

@@ -1,4 +1,8 @@
 //! Liveness properties of a protocol whose elections succeed only with some probability.
+//!
+//! After three terms, a recovery has no worst case if the settings let a candidate with an old log
+//! stay ahead forever. The recovered servers must then end with different logs and without a
+//! leader, because the settings alone do not prove such a race.
 
 use sim_engine::{Excuse, Phase, Violation};
 

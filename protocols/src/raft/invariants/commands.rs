@@ -191,6 +191,9 @@ impl CommandsTakeEffect {
 }
 
 /// Describes what is wrong with the leader's answer to a command, if anything.
+///
+/// A leader may refuse to change the members while an earlier change is not committed, or before it
+/// has committed an entry of its term.
 fn find_fault(
     command: &Admin,
     before: &Arc<Membership>,

@@ -126,6 +126,10 @@ pub(super) fn synchronization_time(recovery: &Recovery<'_, RedisNode>) -> Durati
 
 /// Returns a state of a server that no end of faults corrects. `commands-take-effect` requires that
 /// a command has caused it, and that it ends in time.
+///
+/// A command or a script that blocks a server at any time during the recovery counts, even if the
+/// block began earlier. These states suspend `replicas-catch-up`, `sentinels-agree` and the
+/// liveness properties of Redis Cluster.
 pub(in crate::redis) fn server_fault(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     let node_list = recovery.node_list();
     // A block that has ended before the recovery is like a pause.

@@ -1,4 +1,11 @@
 //! What `min-replicas-to-write` guarantees.
+//!
+//! `bounded-replica-lag` does not judge the 2 s after a pause, or after the `SCRIPT KILL` that ends
+//! a script. The master has not counted its replicas meanwhile, and does so only once a second. Any
+//! gap of more than 1.1 s between two steps of a server counts as a pause.
+//!
+//! If a write fills the output buffer of a replica, and the master drops the replica in that step,
+//! the replica still counts for this one write: it was connected when the write arrived.
 
 use sim_engine::{Delivery, Duration, Instant, Invariant, Look, NodeId, Reads, VecMap, Violation};
 

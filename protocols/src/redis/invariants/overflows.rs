@@ -1,4 +1,9 @@
 //! A full synchronization that never ends, because the output buffer overflows during each attempt.
+//!
+//! `replicas-catch-up` is exempt only if a snapshot can take more than 250 ms. Each unconnected
+//! replica must have lost its link to a full buffer twice in the recovery, or follow an unconnected
+//! one. At most the time of one synchronization may pass between the last two overflows, and after
+//! the last, because a longer gap shows that the replica has another problem.
 
 use sim_engine::{Instant, Look, NodeId, Reads, Recovery, VecMap};
 

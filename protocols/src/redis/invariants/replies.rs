@@ -154,6 +154,8 @@ impl RepliesFitCommands {
     }
 
     /// Returns `true` if `stop-writes-on-bgsave-error` applies to the receiver.
+    ///
+    /// That lasts from a failed snapshot until the next event that may be a successful save.
     fn must_stop_writes(&self, delivery: &Delivery<'_, RedisNode>) -> bool {
         let Some(&Some(failed_at)) = self.failed_saves.get(delivery.to.index()) else {
             return false;

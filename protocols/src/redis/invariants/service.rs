@@ -1,5 +1,11 @@
 //! When clients must be served again: the requirements of `requests-answered` and
 //! `operations-succeed`.
+//!
+//! Both are suspended whenever `replicas-catch-up` is. If writes need replicas, because of
+//! `min-replicas-to-write` or `WAIT`, `operations-succeed` allows the time for those to rejoin.
+//!
+//! `operations-succeed` ignores an operation that finds another value or another holder of its
+//! lock, the error `MASTERDOWN`, and the `INCR` of a value that is no integer.
 
 use sim_engine::{Duration, Link, NodeId, NodeList, Phase, Recovery};
 

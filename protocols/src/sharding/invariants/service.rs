@@ -1,4 +1,7 @@
 //! When the requests of clients must succeed again.
+//!
+//! `rebalancing-ends` judges only the map, so `operations-succeed` judges the clients. It is
+//! suspended whenever `rebalancing-ends` is.
 
 use sim_engine::{Duration, NodeId, Operation, OperationRecord, Recovery};
 

@@ -1,4 +1,12 @@
 //! Clients send to the machine that has the address.
+//!
+//! `clients-follow-master` judges a request only while exactly one machine has the address, and
+//! from one `advert_int` after its receiver gave the address up. It skips a client that the
+//! master's last burst of gratuitous ARPs has not reached, because the network can lose those.
+//!
+//! A violation is exempt if that burst has reached the client, a gratuitous ARP of another router
+//! or an ARP reply has followed it, and no advert has reached the master since. The master then has
+//! no cause for another burst. A master that has sent no gratuitous ARP is not exempt.
 
 use sim_engine::{Delivery, EventId, Instant, Invariant, Look, NodeId, VecMap, Violation};
 

@@ -1,5 +1,9 @@
 //! Each server that serves does its work. A client leaves a server that does not, so its
 //! operations can succeed nevertheless.
+//!
+//! `servers-answer` judges only the second half of a recovery, from the last time that a server
+//! began or ceased to serve. It is exempt for all servers once a TRUNC to an earlier zxid has
+//! reached any of them after a SNAP.
 
 use sim_engine::{
     Delivery, Duration, EventId, Instant, Invariant, InvariantInfo, Look, NodeId, Phase, Recovery,

@@ -3,6 +3,10 @@
 //! A leader sends its tree before a quorum has its history (`LearnerHandler.syncFollower`), and the
 //! learner stores it. If that leader fails, the next one can lack the last transactions. Its TRUNC
 //! cuts only the log, and the learner loads the same snapshot again (`ZKDatabase.truncateLog`).
+//!
+//! `history-prefix` and `state-machine-safety` are exempt for a server that has such a SNAP on its
+//! disk when the TRUNC reaches it. The exemption passes to each server that receives a SNAP from
+//! it, and ends with a SNAP from an unaffected leader, because a SNAP replaces the whole history.
 
 use std::collections::BTreeSet;
 

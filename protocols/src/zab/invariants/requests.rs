@@ -1,4 +1,11 @@
 //! Why a client can still lack a reply at the end of a recovery.
+//!
+//! `requests-answered` and `operations-succeed` are suspended if the operation that violates them
+//! belongs to a client that has had the command `close` at any time in the run. Such a client opens
+//! no new session by itself.
+//!
+//! They have no worst case if the client still gets replies to its earlier requests in the last
+//! quarter of the recovery, because a server answers the requests of a session in order.
 
 use sim_engine::{
     Excuse, Instant, Look, NodeId, OperationRecord, Reads, Recovery, VecMap, Violation,

@@ -1,5 +1,8 @@
 //! The slots that an administrator has left without an owner. No message spreads that, so the other
 //! nodes keep the former owner (`clusterUpdateSlotsConfigWith`).
+//!
+//! `views-converge` accepts that for the slots that a `CLUSTER DELSLOTS` names, while they have no
+//! owner in the table of its node, and until that node accepts `CLUSTER ADDSLOTS` for them.
 
 use sim_engine::{NodeId, Recovery};
 

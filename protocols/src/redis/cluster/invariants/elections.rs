@@ -240,6 +240,9 @@ impl OneOwnerPerEpoch {
     }
 
     /// Each of the two masters must have come by the epoch in a way that Redis allows.
+    ///
+    /// If both were elected, each needs a majority of the masters in its table, and no node may
+    /// have voted for both.
     fn exemption(&self, masters: [NodeId; 2], epoch: u32) -> Option<&'static str> {
         let reasons = masters.map(|master| self.unelected.get(&(master, epoch)).copied());
         match (masters.map(|master| self.majority(master, epoch)), reasons) {

@@ -1,4 +1,11 @@
 //! The masters that have a key during a migration, and at the end of a run.
+//!
+//! `keys-at-owner` accepts the keys that `CLUSTER DELSLOTS` leaves at a node, also at a replica
+//! that replaces it, until their holder owns the slot or restarts as a master.
+//!
+//! The keys that a promoted replica has from an import are exempt only if the `nodes.conf` of its
+//! master has shown that import. This ends when the new master imports or owns the slot, or
+//! restarts, because a master takes or imports the slots of all its keys at its start.
 
 use std::collections::{BTreeMap, BTreeSet};
 

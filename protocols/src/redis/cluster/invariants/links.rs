@@ -85,6 +85,9 @@ impl DeadLinks {
     }
 
     /// Returns `true` if the packets of the peer still keep a node from replacing its dead link.
+    ///
+    /// The last one must have arrived within about half of the node timeout, because a node
+    /// reconnects after a longer silence.
     pub(super) fn is_hidden(
         &self,
         node: NodeId,

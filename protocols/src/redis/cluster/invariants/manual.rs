@@ -1,4 +1,8 @@
 //! The steps of `CLUSTER FAILOVER`. A fault can make it time out, so each step is judged alone.
+//!
+//! `replies-follow-tables` checks the steps up to the election. It demands the election only if
+//! that is the first one of the process, because a replica pauses between two elections
+//! (`clusterHandleSlaveFailover`).
 
 use sim_engine::{Delivery, EventId, Moment, NodeId, Reads, Violation};
 

@@ -128,6 +128,9 @@ pub(super) fn suspension(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
 
 /// Returns why nodes with new addresses need not find each other. Each finds all that have kept
 /// theirs, and the gossip of one of those is enough.
+///
+/// With several new addresses, liveness is therefore suspended if no original member runs at its
+/// old address, or if one of the moved nodes was not an original member.
 fn lost_addresses(recovery: &Recovery<'_, RedisNode>) -> Option<String> {
     let node_list = recovery.node_list();
     let has_moved = |id: &NodeId| node_list.address(*id) > 0;

@@ -99,6 +99,10 @@ fn broken_connections(client: NodeId, recovery: &Recovery<'_, RedisNode>) -> usi
 }
 
 /// Returns why a running node need not find a master for each slot.
+///
+/// A slot without an owner counts only at a node that has joined, and only if a command or the
+/// scenario can have left such a gap. Different owners, or FAIL for a node that is up, count only
+/// at the end of the recovery.
 fn unserved_slot(recovery: &Recovery<'_, RedisNode>, may_have_gaps: bool) -> Option<String> {
     let views = views(recovery);
     let name = |id: NodeId| recovery.node_list().name(id);
@@ -147,6 +151,9 @@ pub(in crate::redis) fn settling_time(recovery: &Recovery<'_, RedisNode>) -> Dur
 }
 
 /// Returns `true` if an operation can fail for this reason with the nodes that run.
+///
+/// That applies to an unknown outcome while a node is down, to `CLUSTERDOWN Hash slot not served`
+/// while a node has not joined, and to `NOREPLICAS` while a master has too few replicas.
 pub(in crate::redis) fn may_fail(
     recovery: &Recovery<'_, RedisNode>,
     record: &OperationRecord,

@@ -1,4 +1,7 @@
 //! How messages and replica migration change the table of a node.
+//!
+//! `tables-follow-messages` judges a message only if its node handles it on arrival, while nothing
+//! else waits. Otherwise the step can also contain the effects of other requests.
 
 use std::ops::Range;
 

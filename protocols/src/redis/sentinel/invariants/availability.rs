@@ -1,4 +1,13 @@
 //! Why a failed master was not replaced.
+//!
+//! Some known limits leave no replica to promote after a master was demoted, has a new address, or
+//! was left out of the recovery. They apply only if a Sentinel has reported that it found no
+//! replica, and `has_candidate` confirms this at the end for at least one Sentinel. In the last two
+//! cases, a Sentinel whose clock has been wrong replaces that confirmation.
+//!
+//! A split vote is exempt only if no request for a vote arrived within 50 ms of the start of the
+//! election. The run must also end within twice `failover-timeout` plus 6 s of that start, because
+//! a longer run has time for the next attempt.
 
 use sim_engine::{
     Delivery, Duration, End, Instant, Invariant, Look, Meaning, NodeId, Reads, Recovery, VecMap,

@@ -1,4 +1,7 @@
 //! Elections and failovers end.
+//!
+//! `failovers-end` does not judge a Sentinel in TILT. It also skips an attempt during which the
+//! Sentinel was paused, or had a fault of its processor or disk, because these delay its work.
 
 use sim_engine::{
     Delivery, Duration, Instant, Invariant, InvariantInfo, InvariantKind, Look, Reads, Violation,

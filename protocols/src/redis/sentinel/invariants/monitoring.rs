@@ -1,4 +1,13 @@
 //! After a recovery, all connections of a Sentinel work again.
+//!
+//! `monitoring-resumes` is suspended whenever `sentinels-agree` is. Otherwise it judges the last
+//! `down-after` plus 20 s of a recovery. It skips these nodes, whose silence proves no defect:
+//!
+//! - A Sentinel is skipped if it is in TILT, or if its clock has ever been wrong. It is also
+//!   skipped if it has started, answered a command, or added or replaced an instance in that time.
+//! - An instance is skipped if 80 or more commands to it have no reply, because the pings stop
+//!   at 100. If that instance is the master, the whole Sentinel is skipped.
+//! - A server is skipped while a command pauses or blocks it.
 
 use sim_engine::{
     Delivery, Duration, Instant, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Reads,

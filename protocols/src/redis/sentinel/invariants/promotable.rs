@@ -1,4 +1,7 @@
 //! Whether a replica may be promoted at the end, judged by the servers and by delivered replies.
+//!
+//! A server may not be promoted if it is down, has sent no valid reply for 5 s, has priority 0, or
+//! has been without its master for too long.
 
 use sim_engine::{Duration, End, NodeId};
 

@@ -1,4 +1,7 @@
 //! The invariants about clients, with the requirements of a failover.
+//!
+//! `requests-answered` and `operations-succeed` have the same conditions as in plain replication,
+//! and are also suspended whenever `sentinels-agree` is.
 
 use sim_engine::{NodeId, Phase, Recovery};
 

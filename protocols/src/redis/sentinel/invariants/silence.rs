@@ -1,4 +1,9 @@
 //! SDOWN, judged by the replies that have not reached a Sentinel.
+//!
+//! `silence-is-noticed` skips a silence during which the Sentinel was paused, or had a fault of its
+//! processor or disk, because these delay its work. A silence does not count while 80 or more
+//! commands to the instance have no reply. `SCRIPT KILL` is due only after the instance has
+//! answered more than 20 pings with `BUSY` during SDOWN.
 
 use sim_engine::{
     Delivery, Duration, Instant, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Reads,

@@ -1,5 +1,9 @@
 //! The known ways to two leaders in one epoch: an old configuration after a restart, dropped peers,
 //! and votes of a later epoch.
+//!
+//! A lost or old file excuses an epoch only if it has affected the election. Either the Sentinel
+//! has voted in that epoch both before and after the loss, or it was elected while it needed fewer
+//! votes, because neither its file nor a hello message had named some of the others.
 
 use std::collections::BTreeSet;
 
