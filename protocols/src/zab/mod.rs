@@ -182,8 +182,8 @@ impl Protocol for Zab {
     const RECORDED: &'static [Recorded] = &[recorded::ZOOKEEPER];
     const SPELLINGS: sim_engine::Spellings = config::SPELLINGS;
     const SETTINGS: &'static [Setting] = ZabConfig::SETTINGS;
-    /// Any fault that deposes leaders can leave a server with a later epoch than the next one.
     const STORIES: &'static [sim_engine::UsualStory] = stories::ALL;
+    /// Any fault that deposes leaders can leave a server with a later epoch than the next one.
     const STRICT: &'static [sim_engine::Strict] =
         &[sim_engine::Strict::under(&["duplicate", "clock-offset", "clock-step"])];
 

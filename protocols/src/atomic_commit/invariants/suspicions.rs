@@ -10,7 +10,7 @@
 //!   `vote_timeout`, and a participant that took over for `collect_timeout`.
 //! - To take over from a leader that is up, a participant must have waited for `doubt_timeout`. The
 //!   wait counts from the last PRE-COMMIT or inquiry of a leader that reached it in doubt, or else
-//!   from the begin of the transaction.
+//!   from the start of the transaction.
 //! - To decide by its own timeout, a participant must have waited in the same way.
 //!
 //! Two cases need no such evidence: the PRE-COMMIT of an earlier leader arrives after a takeover,

@@ -73,7 +73,7 @@ impl Failovers {
 
     /// A failed sync can discard the earlier facts by which this one is judged.
     ///
-    /// A refusal or the begin of a failover is therefore not judged after any disk error since the
+    /// A refusal or the start of a failover is therefore not judged after any disk error since the
     /// start of the server. The target is not judged if the error occurs during that failover.
     fn may_lack_evidence(&self, look: &Look<'_, RedisNode>, fact: &Fact, start: Instant) -> bool {
         let machine = look.machine(look.node);

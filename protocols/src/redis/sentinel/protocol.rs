@@ -44,11 +44,11 @@ impl Protocol for RedisSentinel {
     const INCIDENTS: &'static [&'static str] = crate::redis::random::SENTINEL_INCIDENTS;
     const SPELLINGS: sim_engine::Spellings = crate::redis::spellings::REDIS;
     const KEEPS_ADDRESSES: bool = true;
+    const STORIES: &'static [sim_engine::UsualStory] = crate::redis::stories::SENTINEL;
     /// Any replica can take over, so all must have a write on disk. A leader does not vote until
     /// its failover has ended, so none can overlap with it if all Sentinels must vote. They must
     /// know all replicas before the first failover. A master without replicas has no backlog, so a
     /// write leaves its offset at 0, and `WAIT` counts a replica that has not loaded its snapshot.
-    const STORIES: &'static [sim_engine::UsualStory] = crate::redis::stories::SENTINEL;
     const STRICT: &'static [Strict] = &[Strict::under(STRICT_FAULTS).calm().with_fields(&[
         ("config.appendonly", "true"),
         ("config.appendfsync", "always"),
