@@ -226,3 +226,19 @@ fn a_guessed_field_gets_the_real_one() {
         assert_result(folder.file("a.json", file), "a.json", 2, hint);
     }
 }
+
+#[test]
+fn a_partition_that_forgets_the_client_gets_a_note() {
+    let folder = Folder::new("forgotten-client");
+    for (groups, is_forgotten) in [
+        (r#"[["n1"], ["n2", "n3"]]"#, true),
+        (r#"[["n1"], ["n2", "n3", "c1"]]"#, false),
+        (r#"[["n1"], ["n2", "n3"], ["c1"]]"#, false),
+        (r#"[["n1"]]"#, false),
+    ] {
+        let file = SIX_LINES.replace(r#""crash": "leader""#, &format!(r#""partition": {groups}"#));
+        let output = folder.file("s.json", &file).command("s.json --no-files").output().unwrap();
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert_eq!(text.contains("`c1` is in no group"), is_forgotten, "{groups}: {text}");
+    }
+}

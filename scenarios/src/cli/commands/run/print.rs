@@ -103,7 +103,7 @@ pub(super) fn notes(request: &Request<'_>, runs: &Runs, is_too_long: bool) -> St
     for (system, report) in request.systems.iter().zip(&runs.reports) {
         input::note_warnings(&system.prepared);
         notes += &advice::on_dropped_fields(&system.prepared);
-        notes.extend(crate::cli::early::note(scenario, &system.prepared, report));
+        notes += &crate::cli::pitfalls::notes(scenario, &system.prepared, report);
         notes += &on_long_run(system, report);
         // Random settings draw their own faults and limits.
         if system.changes.is_empty() && !arguments.randomize {
