@@ -23,9 +23,30 @@ pub(super) fn check(walk: &Walk<'_, '_>, part: Part) -> Vec<Part> {
     let checked = |span: Window| {
         let is_true = holds(walk, &part.reason, span);
         let reason = if is_true { part.reason.clone() } else { other_reason(walk, span) };
+        let reason = isolation(walk, &reason, span).unwrap_or(reason);
         Part { span, reason: outdated_address(walk, &reason, span).unwrap_or(reason) }
     };
     pieces(walk, &part).into_iter().map(checked).collect()
+}
+
+/// Returns the fault that cuts the client off from all servers, in place of a reason that lies
+/// with one of them. The client would not be served without that reason either.
+fn isolation(walk: &Walk<'_, '_>, reason: &Reason, span: Window) -> Option<Reason> {
+    // If the outage ends, the waits of servers have led to that end.
+    let is_futile_wait = reason.kind == Kind::Wait && !walk.has_ended;
+    if reason.kind != Kind::Blocked && !is_futile_wait {
+        return None;
+    }
+
+    let scene = walk.scene;
+    let isolates = |fault: &Hindrance<'_>| {
+        let servers = scene.trace.node_list.ids().filter(|node| !scene.is_client(*node));
+        let mut hops = servers.map(|to| Hop { from: walk.client, to });
+        hops.all(|hop| fault.stops(hop))
+    };
+    let mut faults = walk.landmarks.hindrances.iter();
+    let fault = faults.find(|fault| fault.overlaps(span.from, span.to) && isolates(fault))?;
+    Some(fault.reason.clone())
 }
 
 fn pieces(walk: &Walk<'_, '_>, part: &Part) -> Vec<Window> {

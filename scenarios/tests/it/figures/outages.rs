@@ -374,3 +374,20 @@ fn lost_writes_are_put_down_to_the_sentinel_whose_command_arrived() {
     let (_, story, _) = folder.texts(&format!("cut.json --no-files {expected}"));
     assert!(story.contains("sentinel2 has known for 10 s"), "{story}");
 }
+
+#[test]
+fn what_a_server_lacks_is_no_reason_for_an_isolated_client() {
+    let folder = Folder::new("isolated-client");
+    for protocol in ["raft", "etcd", "zab", "redis-cluster"] {
+        let file = json!({"protocol": protocol, "steps": [
+            {"at": "5s", "do": {"partition": [["c1"], ["n1"]]}},
+            {"at": "7s", "do": {"write": {"key": "x", "value": 1}}}
+        ]});
+        folder.file("s.json", &file.to_string());
+        let output = folder.command("s.json --no-files --format json").output().unwrap();
+        let outcome: Value = serde_json::from_slice(&output.stdout).unwrap();
+        let parts = outcome[0]["outages"][0]["parts"].as_array().unwrap();
+        assert_eq!(parts.len(), 1, "{protocol}: {parts:?}");
+        assert!(parts[0]["why"].as_str().unwrap().starts_with("the network is partitioned"));
+    }
+}
