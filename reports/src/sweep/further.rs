@@ -17,7 +17,7 @@ use super::text::{as_text, count};
 #[serde(default)]
 #[non_exhaustive]
 pub struct Further {
-    /// The seeds of `--randomize` in which no exemption applies.
+    /// The strict seeds of `--randomize`, which avoid the known limits.
     #[serde(skip_serializing_if = "is_zero")]
     pub strict_seeds: u64,
     /// The seeds with a failure that an exemption or the scenario itself excuses.
@@ -147,7 +147,7 @@ impl Overdue {
 }
 
 impl SweepSummary {
-    /// The seeds of `--randomize` in which no exemption applies.
+    /// The strict seeds of `--randomize`, which avoid the known limits.
     pub fn strict_seeds(&self) -> u64 {
         self.further().strict_seeds
     }
@@ -226,7 +226,7 @@ impl SweepSummary {
         if strict == 0 {
             return share;
         }
-        format!("{share}; strict, without any exemption: {}", count(strict, "seed"))
+        format!("{share}; strict, to avoid known limits: {}", count(strict, "seed"))
     }
 
     /// What the random faults have amounted to; `None` without any.

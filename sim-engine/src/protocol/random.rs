@@ -33,7 +33,8 @@ pub struct Exemption {
 }
 
 /// Settings, commands and faults under which a system promises everything. `--randomize` draws
-/// only these in a fifth of its seeds, and accepts no exemption there.
+/// only these in a fifth of its seeds, and accepts no exemption there, except those of
+/// [`with_limits_of`](Self::with_limits_of).
 ///
 /// ```
 /// use sim_engine::Strict;

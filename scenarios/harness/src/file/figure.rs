@@ -45,7 +45,7 @@ pub(crate) struct FigureFile {
     pub(crate) outage: Option<OutageFile>,
     /// What is not drawn unless it is decisive: `insets`, `lens`, `tables`, `summaries`, `timers`,
     /// `waits`, `members`, `causes`, `compression`, `baseline`, `no-ops`, `sides`, `remarks`,
-    /// `basics`, `messages`, or kinds of messages.
+    /// `basics`, `words`, `messages`, or kinds of messages.
     #[serde(default)]
     pub(crate) omits: Vec<String>,
     /// The nodes that have a lane, from top to bottom, besides those of captions and decisive

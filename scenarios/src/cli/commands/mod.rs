@@ -1,4 +1,4 @@
-//! The commands, each in a file or folder of its name.
+//! The commands. All but the smallest have a file or folder of their name.
 //!
 //! A command is a function `answer` from its arguments to an `Answer` or a `Problem`. It loads and
 //! checks its input, calls the libraries, writes its files, and returns its text. It never writes

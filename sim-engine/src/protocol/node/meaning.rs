@@ -134,7 +134,7 @@ pub enum Meaning {
     /// legend gives it this name: `high watermark`.
     CommitLine(&'static str),
     /// State: the entries of logs have another kind of epoch than that of the
-    /// [`Lexicon`](super::Lexicon).
+    /// [`Lexicon`](super::Lexicon). Figures show it with its own sign.
     SecondEpoch {
         /// Its name: `primary term`.
         name: &'static str,
@@ -428,7 +428,7 @@ pub enum Meaning {
         setting: String,
     },
     /// Step of a node, see [`Effects::explain_wait`](super::Effects::explain_wait): a wait ends in
-    /// it, or the node lacks something.
+    /// it, or the node lacks something. Figures show these reasons of an outage below its client.
     Waited(Box<super::Wait>),
     /// Fact: from now on the node may serve what it has refused, or send clients to a server that
     /// does. The explanation of an outage goes back to it. A change of its role needs no such fact.

@@ -1,6 +1,7 @@
 //! Strict seeds: settings, commands and faults under which the system promises everything.
 //!
-//! A known limit can hide a bug with the same symptom. In these seeds no exemption applies.
+//! A known limit can hide a bug with the same symptom. In these seeds no exemption applies, unless
+//! the protocol declares that no choice of conditions avoids its limit.
 
 use serde_json::{Value, json};
 use sim_engine::Strict;
