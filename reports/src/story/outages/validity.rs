@@ -32,8 +32,14 @@ pub(super) fn check(walk: &Walk<'_, '_>, part: Part) -> Vec<Part> {
 /// Returns the fault that cuts the client off from all servers, in place of a reason that lies
 /// with one of them. The client would not be served without that reason either.
 fn isolation(walk: &Walk<'_, '_>, reason: &Reason, span: Window) -> Option<Reason> {
-    // If the outage ends, the waits of servers have led to that end.
-    let is_futile_wait = reason.kind == Kind::Wait && !walk.has_ended;
+    let faults = walk.landmarks.hindrances.iter();
+    let mut active = faults.filter(|fault| fault.overlaps(span.from, span.to));
+
+    // A wait can lead to the end of the outage: that of the client, or that of a server which
+    // deals with a second fault.
+    let is_own = reason.subject() == Some(walk.client);
+    let leads_to_end = || walk.has_ended && (is_own || active.clone().count() > 1);
+    let is_futile_wait = reason.kind == Kind::Wait && !leads_to_end();
     if reason.kind != Kind::Blocked && !is_futile_wait {
         return None;
     }
@@ -44,8 +50,7 @@ fn isolation(walk: &Walk<'_, '_>, reason: &Reason, span: Window) -> Option<Reaso
         let mut hops = servers.map(|to| Hop { from: walk.client, to });
         hops.all(|hop| fault.stops(hop))
     };
-    let mut faults = walk.landmarks.hindrances.iter();
-    let fault = faults.find(|fault| fault.overlaps(span.from, span.to) && isolates(fault))?;
+    let fault = active.find(|fault| isolates(fault))?;
     Some(fault.reason.clone())
 }
 

@@ -391,3 +391,22 @@ fn what_a_server_lacks_is_no_reason_for_an_isolated_client() {
         assert!(parts[0]["why"].as_str().unwrap().starts_with("the network is partitioned"));
     }
 }
+
+#[test]
+fn the_routine_wait_of_a_server_is_no_reason_for_an_isolated_client() {
+    let folder = Folder::new("isolated-before-crash");
+    let file = json!({"protocol": "kafka", "steps": [
+        {"at": "5s", "do": {"isolate": "c1"}},
+        {"at": "6s", "do": {"write": {"key": "x", "value": 1}}},
+        {"at": "9s", "do": {"crash": "leader"}},
+        {"at": "12s", "do": "heal"}
+    ]});
+    folder.file("s.json", &file.to_string());
+    let output = folder.command("s.json --no-files --format json").output().unwrap();
+    let outcome: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let parts = outcome[0]["outages"][0]["parts"].as_array().unwrap();
+    let reasons: Vec<&str> = parts.iter().map(|part| part["why"].as_str().unwrap()).collect();
+    assert_eq!(reasons[0], "c1 is isolated from all other nodes");
+    assert!(!reasons.contains(&"n1 waits until its next heartbeat"), "{reasons:?}");
+    assert!(reasons.contains(&"the controller waits for a heartbeat of n1"), "{reasons:?}");
+}
