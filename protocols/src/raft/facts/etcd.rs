@@ -32,9 +32,7 @@ pub enum EtcdFact {
     LogLost { commit: u64, last: u64 },
     /// The server exits after its removal.
     #[fact(weight = 90)]
-    #[fact(
-        caption = "{node} has been removed from the cluster and exits. It can return only with \
-                      an empty disk."
-    )]
+    #[fact(caption = "{node} has been removed from the cluster, and can return only with \
+                      an empty disk.")]
     MemberRemoved,
 }
