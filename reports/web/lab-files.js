@@ -5,6 +5,9 @@ function downloadLink(name, type, text) {
   return html("a", { href: `data:${type},${encodeURIComponent(text)}`, download: name }, fill(WORDS.whatIf.save, name));
 }
 
+/** The content of "Keep" for each run whose figure was edited, so that closing loses no edit. @type {Map<string, HTMLElement>} */
+const editedFigures = new Map();
+
 /** @param {Experiment} experiment @param {number} time */
 function showKeep(experiment, time) {
   const ends = html("input", { id: "ends", type: "checkbox" });
@@ -13,11 +16,19 @@ function showKeep(experiment, time) {
   const content = html("div");
   const update = async () => {
     const { checked } = ends;
-    // A result that comes after the next click goes to an element that is no longer shown.
-    const kept = html("div", { id: "kept" }, WORDS.whatIf.running);
-    content.replaceChildren(kept);
     const changes = checked ? experiment.changesUntil(time) : experiment.changes;
     const { href } = new URL(`#${experiment.link(time, changes)}`, location.href);
+    const key = `${checked} ${href}`;
+    const edited = editedFigures.get(key);
+    if (edited) {
+      content.replaceChildren(edited);
+      return;
+    }
+
+    // A result that comes after the next click goes to an element that is no longer shown.
+    const kept = html("div", { id: "kept" }, WORDS.whatIf.running);
+    kept.addEventListener("input", () => editedFigures.set(key, kept));
+    content.replaceChildren(kept);
     const chosen = checked ? await experiment.until(time).catch(() => {}) : experiment;
     kept.replaceChildren(chosen ? "" : html("p", { role: "status" }, WORDS.lab.staysWhole));
     await appendFiles(kept, chosen ?? experiment, href);
@@ -63,7 +74,7 @@ async function appendFiles(parent, { answer, request, run }, address) {
   if (!first?.block) return;
   /** @type {FigureEditor} */
   const editor = new FigureEditor(first.block, first.figure, () => draw(editor.figure));
-  preview.before(editor.element);
+  parent.append(html("div", { class: "figure-and-editor" }, editor.element, preview));
 }
 
 class Editor {

@@ -273,6 +273,27 @@ test("the controls of Keep change only the figure", async () => {
   await page.keyboard.press("Escape");
 });
 
+test("Keep shows an edit beside its figure, and has it again after closing", async () => {
+  await openSystem("raft", "if=crash+600000000+n5&time=1300000000");
+  await page.click("#keep");
+  await page.click("#figureEditor summary");
+  const editor = await page.locator("#figureEditor").boundingBox();
+  const figure = await page.locator("#kept img").boundingBox();
+  assert(figure.x >= editor.x + editor.width);
+
+  await page.fill("[name=captions] [value*='crashes']", "Mine");
+  await page.keyboard.press("Escape");
+  await page.waitForSelector("dialog", { state: "detached" });
+  await page.click("#keep");
+  await page.waitForSelector("dialog img[src*=Mine]");
+  assert((await save()).file.figure.captions.some(({ say }) => say === "Mine"));
+
+  // The whole run has a figure of its own.
+  await page.uncheck("#ends");
+  await page.waitForSelector("dialog img:not([src*=Mine])");
+  await page.keyboard.press("Escape");
+});
+
 /** Plays without waiting for frames, for so many seconds of the reader or until the time stops. */
 const play = (seconds) => page.evaluate(async (seconds) => {
   lab.isPlaying = true;
