@@ -1,6 +1,6 @@
 //! The name that printed commands begin with, so that they work when copied.
 //!
-//! Files and JSON always contain [`NAME`]: their bytes do not depend on how the program was called.
+//! Files and JSON always contain [`NAME`]: their bytes do not depend on where the program lies.
 
 use std::fmt;
 use std::sync::OnceLock;
@@ -36,9 +36,69 @@ pub fn as_called(command: &str) -> String {
     }
 }
 
-/// Quotes a word for the shells of this system if necessary.
+/// Quotes a word for the shell that has called the program, if necessary.
 pub fn quoted(word: &str) -> String {
-    if cfg!(windows) { quoted_for_windows(word) } else { quoted_for_posix(word) }
+    Shell::of_caller().quoted(word)
+}
+
+/// A command that runs with an environment variable, which later commands do not inherit.
+#[doc(hidden)]
+pub fn with_variable(name: &str, value: &str, command: &str) -> String {
+    Shell::of_caller().with_variable(name, value, command)
+}
+
+/// The shell into which a printed command is pasted.
+#[derive(Clone, Copy)]
+enum Shell {
+    Posix,
+    Cmd,
+    Pwsh,
+}
+
+impl Shell {
+    /// Tells the shells of Windows apart by `PROMPT`, which only `cmd` sets. A PowerShell inside
+    /// `cmd` inherits it, so a word has a spelling for both shells wherever one exists.
+    #[expect(clippy::disallowed_methods, reason = "the variable selects only a spelling")]
+    fn of_caller() -> Self {
+        if !cfg!(windows) {
+            Self::Posix
+        } else if std::env::var_os("PROMPT").is_some() {
+            Self::Cmd
+        } else {
+            Self::Pwsh
+        }
+    }
+
+    fn quoted(self, word: &str) -> String {
+        match self {
+            Self::Posix => quoted_for_posix(word),
+            Self::Cmd => quoted_for_windows(word),
+            Self::Pwsh => escaped_for_powershell(&quoted_for_windows(word)),
+        }
+    }
+
+    fn with_variable(self, name: &str, value: &str, command: &str) -> String {
+        match self {
+            Self::Posix => format!("{name}={} {command}", quoted_for_posix(value)),
+            Self::Cmd => format!(r#"set "{name}={value}" & {command} & set "{name}=""#),
+            Self::Pwsh => {
+                let value = escaped_for_powershell(value);
+                format!(r#"$env:{name}="{value}"; {command}; $env:{name}=$null"#)
+            }
+        }
+    }
+}
+
+/// Escapes what PowerShell reads between double quotes. Curly quotes would end the text.
+fn escaped_for_powershell(text: &str) -> String {
+    let mut escaped = String::new();
+    for sign in text.chars() {
+        if "$`“”„".contains(sign) {
+            escaped.push('`');
+        }
+        escaped.push(sign);
+    }
+    escaped
 }
 
 /// Both `cmd` and PowerShell take double quotes, and neither has a backslash as its escape.
@@ -69,5 +129,21 @@ mod tests {
         assert_eq!(quoted_for_windows(r"..\作业\a.json@b"), r"..\作业\a.json@b");
         assert_eq!(quoted_for_windows(r"C:\My Files\"), r#""C:\My Files\.""#);
         assert_eq!(quoted_for_windows("expect={never:[a,b]}"), r#""expect={never:[a,b]}""#);
+    }
+
+    #[test]
+    fn only_powershell_needs_escapes() {
+        let path = r"$a\`b\“作业”.json";
+        assert_eq!(Shell::Cmd.quoted(path), r#""$a\`b\“作业”.json""#);
+        assert_eq!(Shell::Pwsh.quoted(path), r#""`$a\``b\`“作业`”.json""#);
+        assert_eq!(Shell::Pwsh.quoted(r"my files\a"), Shell::Cmd.quoted(r"my files\a"));
+    }
+
+    #[test]
+    fn a_variable_lasts_for_one_command() {
+        let command = |shell: Shell| shell.with_variable("V", "a $b", "run");
+        assert_eq!(command(Shell::Posix), "V='a $b' run");
+        assert_eq!(command(Shell::Cmd), r#"set "V=a $b" & run & set "V=""#);
+        assert_eq!(command(Shell::Pwsh), r#"$env:V="a `$b"; run; $env:V=$null"#);
     }
 }

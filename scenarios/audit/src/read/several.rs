@@ -3,7 +3,7 @@
 use std::path::is_separator;
 
 use partitura::Problem;
-use reports::program::PROGRAM;
+use reports::program::{PROGRAM, quoted};
 
 use super::files::Input;
 use super::format::{Format, mentions_product};
@@ -44,13 +44,13 @@ fn arguments<'p>(paths: &'p [String], deployments: &[Vec<String>]) -> Vec<&'p st
     arguments
 }
 
-/// A backslash continues a line that is full.
+/// A backslash continues a line that is full, except in the shells of Windows.
 fn command_line(arguments: &[&str]) -> String {
     let mut lines = Vec::new();
     let mut line = format!("  {PROGRAM} audit");
     for argument in arguments {
-        let word = shlex::try_quote(argument).unwrap_or_default();
-        if line.len() + word.len() > LINE_MAX {
+        let word = quoted(argument);
+        if line.len() + word.len() > LINE_MAX && !cfg!(windows) {
             lines.push(std::mem::replace(&mut line, "   ".to_owned()));
         }
         line.push(' ');
@@ -149,6 +149,10 @@ mod tests {
         };
         let text = commands(&[files("shop/etc/redis-"), files("shop/sentinel-")]);
         assert!(text.starts_with("  partitura audit shop/etc\n"), "{text}");
-        assert!(text.contains(" \\\n") && text.lines().all(|line| line.len() <= 100), "{text}");
+        if cfg!(windows) {
+            assert_eq!(text.lines().count(), 2, "{text}");
+        } else {
+            assert!(text.contains(" \\\n") && text.lines().all(|line| line.len() <= 100), "{text}");
+        }
     }
 }

@@ -119,7 +119,8 @@ fn a_failure_has_its_schedule_its_figure_and_its_command() {
     {
         assert!(text.contains(part), "{part}: {text}");
     }
-    assert!(text.contains("repeat: PARTITURA_REPLAY="), "{text}");
+    let repeat = text.lines().find(|line| line.contains("repeat: ")).expect(&text);
+    assert!(repeat.contains("PARTITURA_REPLAY="), "{text}");
 }
 
 #[test]

@@ -2,9 +2,10 @@
 
 use std::path::Path;
 
+use reports::program::with_variable;
+
 use super::Failure;
 use crate::document::Problem;
-use crate::output::command::quoted;
 
 /// The variable that makes a test run one failure file instead of its seeds.
 pub(crate) const REPLAY: &str = "PARTITURA_REPLAY";
@@ -13,7 +14,7 @@ pub(crate) const CARGO_TEST: &str = "cargo test";
 
 /// The command with which a test replays a file.
 pub(crate) fn replay_command(path: &Path, test_command: &str) -> String {
-    format!("{REPLAY}={} {test_command}", quoted(&path.display().to_string()))
+    with_variable(REPLAY, &path.display().to_string(), test_command)
 }
 
 impl Failure {
