@@ -232,6 +232,23 @@ fn the_commands_for_learners_work_in_every_shell() {
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
+#[test]
+fn a_command_fits_on_a_line() {
+    // The width of a new terminal on Windows. The shells share no way to continue a line.
+    const COLUMNS: usize = 120;
+
+    let mut long = Vec::new();
+    for page in all_pages().into_iter().chain(pages_in("docs/course/zh")) {
+        for line in page.commands() {
+            let command = line.split(" # ").next().unwrap().trim_end();
+            if command.chars().count() > COLUMNS {
+                long.push(format!("{}: {command}", page.path.display()));
+            }
+        }
+    }
+    assert!(long.is_empty(), "move their changes into a variant: {long:#?}");
+}
+
 /// The command with the first three of its seeds.
 fn with_few_seeds(command: &str) -> String {
     // The tests of the catalog and `.ci/seeds` run the further seeds of the whole catalog.
