@@ -58,7 +58,6 @@ enum Shell {
 impl Shell {
     /// Tells the shells of Windows apart by `PROMPT`, which only `cmd` sets. A PowerShell inside
     /// `cmd` inherits it, so a word has a spelling for both shells wherever one exists.
-    #[expect(clippy::disallowed_methods, reason = "the variable selects only a spelling")]
     fn of_caller() -> Self {
         if !cfg!(windows) {
             Self::Posix
