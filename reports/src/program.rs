@@ -41,27 +41,36 @@ pub fn quoted(word: &str) -> String {
     Shell::of_caller().quoted(word)
 }
 
-/// A command that runs with an environment variable, which later commands do not inherit.
+/// The path of a program on Windows, as the first word of a command.
 #[doc(hidden)]
-pub fn with_variable(name: &str, value: &str, command: &str) -> String {
-    Shell::of_caller().with_variable(name, value, command)
+pub fn first_word(path: &str) -> String {
+    Shell::of_caller().first_word(path)
 }
 
 /// The shell into which a printed command is pasted.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 enum Shell {
     Posix,
     Cmd,
     Pwsh,
+    GitBash,
 }
 
 impl Shell {
-    /// Tells the shells of Windows apart by `PROMPT`, which only `cmd` sets. A PowerShell inside
-    /// `cmd` inherits it, so a word has a spelling for both shells wherever one exists.
     fn of_caller() -> Self {
-        if !cfg!(windows) {
+        if cfg!(windows) {
+            Self::on_windows(|variable| std::env::var_os(variable).is_some())
+        } else {
             Self::Posix
-        } else if std::env::var_os("PROMPT").is_some() {
+        }
+    }
+
+    /// Tells the shells of Windows apart by the variables that they set. A shell that another one
+    /// has started inherits them, so all three use double quotes wherever those suffice.
+    fn on_windows(is_set: impl Fn(&str) -> bool) -> Self {
+        if is_set("MSYSTEM") {
+            Self::GitBash
+        } else if is_set("PROMPT") {
             Self::Cmd
         } else {
             Self::Pwsh
@@ -73,18 +82,29 @@ impl Shell {
             Self::Posix => quoted_for_posix(word),
             Self::Cmd => quoted_for_windows(word),
             Self::Pwsh => escaped_for_powershell(&quoted_for_windows(word)),
+            Self::GitBash => quoted_for_git_bash(word),
         }
     }
 
-    fn with_variable(self, name: &str, value: &str, command: &str) -> String {
-        match self {
-            Self::Posix => format!("{name}={} {command}", quoted_for_posix(value)),
-            Self::Cmd => format!(r#"set "{name}={value}" & {command} & set "{name}=""#),
-            Self::Pwsh => {
-                let value = escaped_for_powershell(value);
-                format!(r#"$env:{name}="{value}"; {command}; $env:{name}=$null"#)
-            }
-        }
+    /// Quotes each part of the path alone, since PowerShell takes a word that begins with a quote
+    /// for a text.
+    fn first_word(self, path: &str) -> String {
+        let separator = if self == Self::GitBash { "/" } else { "\\" };
+        let spell = |part: &str| if part.is_empty() { String::new() } else { self.quoted(part) };
+        let parts: Vec<String> = path.split('\\').map(spell).collect();
+        parts.join(separator)
+    }
+}
+
+/// Bash drops a bare backslash. Between double quotes it keeps one, but reads a few other signs.
+fn quoted_for_git_bash(word: &str) -> String {
+    let has_escape = word.contains(r"\\") || word.ends_with('\\');
+    if has_escape || word.contains(['$', '`', '!', '"']) {
+        quoted_for_posix(word)
+    } else if word.contains(['\\', '~']) {
+        format!("\"{word}\"")
+    } else {
+        quoted_for_windows(word)
     }
 }
 
@@ -139,10 +159,29 @@ mod tests {
     }
 
     #[test]
-    fn a_variable_lasts_for_one_command() {
-        let command = |shell: Shell| shell.with_variable("V", "a $b", "run");
-        assert_eq!(command(Shell::Posix), "V='a $b' run");
-        assert_eq!(command(Shell::Cmd), r#"set "V=a $b" & run & set "V=""#);
-        assert_eq!(command(Shell::Pwsh), r#"$env:V="a `$b"; run; $env:V=$null"#);
+    fn a_shell_is_known_by_its_variables() {
+        let shell = |variables: &[&str]| Shell::on_windows(|name| variables.contains(&name));
+        assert_eq!(shell(&[]), Shell::Pwsh);
+        assert_eq!(shell(&["PROMPT"]), Shell::Cmd);
+        assert_eq!(shell(&["MSYSTEM"]), Shell::GitBash);
+        assert_eq!(shell(&["MSYSTEM", "PROMPT"]), Shell::GitBash);
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn bash_reads_each_word_as_it_was() {
+        let paths = [r"out\a.json", r"\\host\a", r"a b\", r"a\$b", r"O'Neil\作业", "~", "`a`"];
+        for word in paths.into_iter().chain(["", "a={b:[c,d]}", r#"title="1""#]) {
+            let line = format!("printf '<%s>' {}", Shell::GitBash.quoted(word));
+            let output = std::process::Command::new("bash").args(["-c", &line]).output().unwrap();
+            assert_eq!(String::from_utf8_lossy(&output.stdout), format!("<{word}>"));
+        }
+    }
+
+    #[test]
+    fn the_first_word_begins_without_a_quote() {
+        let path = r"C:\My Tools\partitura.exe";
+        assert_eq!(Shell::Pwsh.first_word(path), r#"C:\"My Tools"\partitura.exe"#);
+        assert_eq!(Shell::GitBash.first_word(path), r#"C:/"My Tools"/partitura.exe"#);
     }
 }

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::path::Path;
 
-use reports::program::{NAME, PROGRAM};
+use reports::program::{NAME, PROGRAM, first_word};
 
 use super::command::quoted;
 
@@ -22,8 +22,7 @@ pub(super) fn set_called(program: Option<OsString>) -> &'static str {
     PROGRAM.set(called)
 }
 
-/// The first word of a command on Windows. PowerShell calls each program by its whole path, and
-/// takes a word that begins with a quote for a text.
+/// The first word of a command on Windows, where a shell may call a program by its whole path.
 fn on_windows(program: &str) -> String {
     if is_on_path() {
         return NAME.to_owned();
@@ -33,9 +32,7 @@ fn on_windows(program: &str) -> String {
         Ok(relative) => Path::new(".").join(relative).display().to_string(),
         Err(_) => program.to_owned(),
     };
-    let parts =
-        path.split('\\').map(|part| if part.is_empty() { String::new() } else { quoted(part) });
-    parts.collect::<Vec<_>>().join("\\")
+    first_word(&path)
 }
 
 /// True if the plain name finds this very program.

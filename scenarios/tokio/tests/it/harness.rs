@@ -123,9 +123,7 @@ fn a_failure_has_a_proof_and_repeats_in_another_process() {
     };
     let found = run(&[]);
     let (_, command) = found.split_once("PARTITURA_REPLAY=").expect(&found);
-    let (file, _) = command.split_once(" cargo test").unwrap();
-    // The shells of Windows set a variable with a command of its own.
-    let file = file.trim_matches(['"', ';', '&', ' ']);
+    let file = command.split_inclusive(".json").next().unwrap().trim_start_matches('\'');
     let figure = std::fs::read_to_string(file.replace(".json", ".svg")).unwrap();
     assert!(figure.contains("n2 loses what is not on disk"), "{figure}");
     let replayed = run(&[("PARTITURA_REPLAY", file)]);
