@@ -5,6 +5,7 @@ use protocols::raft::Raft;
 use crate::check::is_path;
 use crate::document::{Document, Part, Path};
 use crate::fake::{self, SCENARIO};
+#[cfg(unix)]
 use crate::output::command::quoted;
 use crate::run::{Entry, prepare};
 
