@@ -28,6 +28,7 @@ fn a_limit_of_redis_is_reported_with_its_source() {
         ("migrate-times-out", "migrateCommand"),
         ("old-copy-is-rewritten", "loadDataFromDisk"),
         ("sub-replica", "a replica of a replica"),
+        ("target-forgets-import", "without a new epoch"),
         ("vote-after-restart", "clusterGenNodesDescription"),
     ] {
         assert_result(&with_case(name), "s.json", 0, source);
@@ -72,6 +73,13 @@ fn a_slot_that_a_failover_takes_back_does_not_excuse_keys_that_were_left_behind(
     let words = format!("s.json {TWO_KEYS} --set steps.1.at=245ms");
     assert_result(&folder, &words, 0, "takes the slot back");
     let words = format!("{words} --mutant close-early");
+    assert_result(&folder, &words, 1, "✕ violated resharding-keeps-keys");
+}
+
+#[test]
+fn a_forgotten_import_excuses_no_early_end_of_a_migration() {
+    let folder = with_case("target-forgets-import");
+    let words = format!("s.json {TWO_KEYS} --mutant close-early");
     assert_result(&folder, &words, 1, "✕ violated resharding-keeps-keys");
 }
 

@@ -22,6 +22,7 @@ mod evidence;
 mod failures;
 mod handovers;
 mod health;
+mod imports;
 mod interruptions;
 mod keys;
 mod links;
@@ -168,6 +169,7 @@ pub(super) fn limits() -> Vec<Limit> {
         elections::VOTERS_CHANGE,
         elections::UNELECTED_EPOCH,
         elections::BUMPED_EPOCH,
+        imports::FORGOTTEN_IMPORT,
         interruptions::LOST_MIGRATION,
         keys::PREVIOUS_SHARD,
         keys::NO_SLOTS,

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use sim_engine::{Delivery, Invariant, InvariantInfo, Key, Moment, NodeId, VecMap, Violation};
 
 use super::evidence::{files, packet};
+use super::imports::{FORGOTTEN_IMPORT, Imports};
 use super::interruptions::{Interruptions, LOST_MIGRATION};
 use super::{Findings, Step, member, violation};
 use crate::kit::safety;
@@ -38,6 +39,7 @@ pub(super) struct ReshardingKeepsKeys {
     emptied: BTreeSet<u16>,
     successors: Vec<Successor>,
     interruptions: Interruptions,
+    imports: Imports,
     /// The message of this step.
     arrival: Option<Arrival>,
     exercised: u64,
@@ -142,8 +144,11 @@ impl ReshardingKeepsKeys {
         let (reverted, never_moved): (Vec<u16>, Vec<u16>) =
             never_moved.into_iter().partition(|slot| self.is_reverted(look.node, owner, *slot));
         // A failover excuses no tool that assigns the slot before its source is empty.
-        let (interrupted, never_moved) = never_moved.into_iter().partition(|slot| {
+        let (interrupted, never_moved): (_, Vec<u16>) = never_moved.into_iter().partition(|slot| {
             self.emptied.contains(slot) && self.interruptions.contains(*slot, look.node, owner)
+        });
+        let (forgotten, never_moved) = never_moved.into_iter().partition(|slot| {
+            self.emptied.contains(slot) && self.imports.has_forgotten(look.node, *slot)
         });
 
         let mut findings = Findings::default();
@@ -151,6 +156,7 @@ impl ReshardingKeepsKeys {
         findings.extend(loss(reverted, look).map(|loss| loss.exempt_if(true, REVERTED)));
         findings.extend(loss(rewritten, look).map(|loss| loss.exempt_if(true, OLD_SNAPSHOT)));
         findings.extend(loss(interrupted, look).map(|loss| loss.exempt_if(true, LOST_MIGRATION)));
+        findings.extend(loss(forgotten, look).map(|loss| loss.exempt_if(true, FORGOTTEN_IMPORT)));
         findings
     }
 }
@@ -228,6 +234,7 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
         }
         for file in files(look) {
             self.interruptions.note(look.node, file);
+            self.imports.note(look.node, file);
             slot(&mut self.successors, look.node).note(look.node, file);
         }
         let arrival = self.arrival.take();
