@@ -128,10 +128,29 @@ impl Backoff {
         if !recovered_voters(recovery).all(has_looked) {
             return None;
         }
-        let since = recovery.window.since;
+
+        let config = recovery.config();
+        if let Some(silence) = self.silence_after(recovery.window.since, recovery) {
+            return too_slow("the next vote", silence + establishment_time(config), limit);
+        }
+
+        // A voter keeps no vote that arrives while it still has a leader, and the others do not
+        // answer its own if theirs are better. So it waits for their next repetition.
+        let first_election = |id| {
+            let own = self.elections().filter(|election| election.server == id);
+            own.map(|election| election.began).min()
+        };
+        let all_look = recovered_voters(recovery).filter_map(first_election).max()?;
+        let silence = self.silence_after(all_look, recovery)?;
+        let giving_up = config.sync_time().max(config.init_time());
+        too_slow("the next vote", giving_up + silence + config.init_time(), limit)
+    }
+
+    /// How long it takes until each recovered voter has received votes cast after `since`, if that
+    /// takes any time.
+    fn silence_after(&self, since: Instant, recovery: &Recovery<'_, ZabNode>) -> Option<Duration> {
         let informed = recovered_voters(recovery).map(|id| self.informed_at(id, since)).max()?;
-        let silence = Some(informed.since(since)).filter(|silence| *silence > Duration::ZERO)?;
-        too_slow("the next vote", silence + establishment_time(recovery.config()), limit)
+        Some(informed.since(since)).filter(|silence| *silence > Duration::ZERO)
     }
 }
 

@@ -107,6 +107,14 @@ fn backoff_of_votes_makes_a_recovery_late() {
 }
 
 #[test]
+fn a_voter_that_looks_late_waits_for_a_repetition_that_must_come() {
+    let folder = with_regression("zab-late-voter-waits-for-a-repetition");
+    assert_result(&folder, "s.json --format json", 0, "overtime_ms");
+    let words = "s.json --mutant repeats-vote-once";
+    assert_result(&folder, words, 1, "✕ violated leader-established");
+}
+
+#[test]
 fn removed_server_can_keep_the_only_candidate_in_an_old_term() {
     let folder = with_regression("raft-removed-server-outruns-the-candidate");
     assert_result(&folder, "s.json --format json", 0, "n3 has old members and keeps the voters");
