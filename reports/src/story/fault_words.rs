@@ -74,10 +74,15 @@ pub(crate) fn ended(trace: &Trace, event: &TraceEvent, view: &FaultView) -> Desc
         let name = words::name(&trace.node_list, *node);
         return Description::of(format!("the clock of {name} changes again"));
     }
+
+    // At most one partition exists at a time, so the next one need not reconnect anything.
+    if matches!(view, FaultView::Partition { .. }) && is_replaced(trace, event) {
+        return Description::of("a new partition replaces the previous one".to_owned());
+    }
     declared(trace, event, view, true).unwrap_or_else(|| end_of(view, &trace.node_list))
 }
 
-/// True if the step that ends a fault of a node begins another one there.
+/// True if the step that ends a fault begins another one in the same place.
 fn is_replaced(trace: &Trace, end: &TraceEvent) -> bool {
     let later = &trace.events[trace.events.partition_point(|other| other.id <= end.id)..];
     let mut simultaneous = later.iter().take_while(|other| other.at == end.at);

@@ -30,8 +30,9 @@ pub(super) fn fold(scene: &Scene<'_>, states: &[StateSpan]) -> Vec<StateSpan> {
             folded.extend_from_slice(series);
             continue;
         }
-        let standing =
-            sim_engine::Standing { epoch: first.standing.epoch, ..candidacies[0].standing };
+
+        // The bar spans several epochs, so it gets the hue and the number of none.
+        let standing = sim_engine::Standing { epoch: 0, ..candidacies[0].standing };
         let meanings = vec![Meaning::ShownAs(REPEATED)];
         folded.push(StateSpan { to: last.to, standing, meanings, ..first.clone() });
     }

@@ -62,6 +62,13 @@ fn jumps_of_a_clock_add_up() {
     assert!(report.contains("The clock of c1 changes again."), "{report}");
 }
 
+#[test]
+fn a_partition_that_is_replaced_does_not_heal() {
+    let report = printed(&incident("two-partitions"));
+    assert!(!report.contains("heals"), "{report}");
+    assert!(report.contains("A new partition replaces the previous one."), "{report}");
+}
+
 /// The script says when a fault lasts, so this check shares nothing with the analysis.
 #[test]
 fn no_fault_of_a_generated_script_is_blamed_for_longer_than_it_lasts() {

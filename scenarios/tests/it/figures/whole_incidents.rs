@@ -58,6 +58,7 @@ fn repeated_elections_are_one_bar_for_each_server_and_the_figure_reaches_their_e
     let (_, out, svg) = run(&incident("slow-disks"), "figure.svg");
     assert_eq!(svg.matches(">repeated elections<").count(), 3, "{out}");
     assert!(svg.contains("becomes leader of term 83"), "{out}");
+    assert!(!svg.contains("is candidate, term 2,"), "such a bar has no single term");
 }
 
 #[test]
