@@ -79,7 +79,9 @@ impl Latest {
 /// The changes of one key.
 #[derive(Default)]
 struct Changes {
-    writes: BTreeMap<i64, Effect>,
+    /// The writes with their values, and sorted by them. Building a map would take longer than
+    /// judging the reads.
+    writes: Vec<(i64, Effect)>,
     deletes: Vec<Effect>,
     /// A value does not identify one write.
     is_ambiguous: bool,
@@ -91,9 +93,28 @@ struct Changes {
 }
 
 impl Changes {
+    fn sort_by_value(&mut self) {
+        self.writes.sort_unstable_by_key(|(value, _)| *value);
+        self.is_ambiguous |= self.writes.windows(2).any(|pair| pair[0].0 == pair[1].0);
+    }
+
+    /// The position of the write of a value.
+    fn find(&self, value: i64) -> Option<usize> {
+        self.writes.binary_search_by_key(&value, |(written, _)| *written).ok()
+    }
+
+    /// Notes that a read has made the write of a value visible.
+    fn note_read(&mut self, value: i64, read: &Effect) {
+        let Some(position) = self.find(value) else { return };
+        let (_, write) = &mut self.writes[position];
+        if write.invoked <= read.visible {
+            write.visible = write.visible.min(read.visible);
+        }
+    }
+
     /// Sorts the changes, so that a read need not be compared with each.
     fn index(&mut self) {
-        let writes = self.writes.values();
+        let writes = self.writes.iter().map(|(_, write)| write);
         let deletes = self.deletes.iter();
         self.visible_writes = Latest::new(writes.map(|it| (it.visible, it.invoked)).collect());
         self.visible_deletes =
@@ -110,7 +131,7 @@ impl Changes {
         };
 
         let newest = newest_write.max(self.visible_deletes.before(read.invoked));
-        self.writes.get(&value).map(|source| source.visible) < newest
+        self.find(value).map(|source| self.writes[source].1.visible) < newest
     }
 }
 
@@ -120,8 +141,7 @@ fn changes(workload: &[OperationRecord]) -> BTreeMap<Key, Changes> {
     for record in workload.iter().filter(may_have_effect) {
         match record.operation {
             Operation::Write { key, value } | Operation::Cas { key, new: value, .. } => {
-                let changes = keys.entry(key).or_default();
-                changes.is_ambiguous |= changes.writes.insert(value, Effect::of(record)).is_some();
+                keys.entry(key).or_default().writes.push((value, Effect::of(record)));
             }
             Operation::Append { key, .. } | Operation::Increment { key } => {
                 keys.entry(key).or_default().is_ambiguous = true;
@@ -139,6 +159,8 @@ fn changes(workload: &[OperationRecord]) -> BTreeMap<Key, Changes> {
             Operation::Read { .. } | Operation::Acquire { .. } | Operation::Release { .. } => {}
         }
     }
+
+    keys.values_mut().for_each(Changes::sort_by_value);
     keys
 }
 
@@ -190,9 +212,8 @@ fn judge(workload: &[OperationRecord]) -> Vec<(EventId, Option<bool>)> {
     let mut keys = changes(workload);
     let reads = || workload.iter().filter_map(|record| Some((Effect::of(record), read(record)?)));
     for (read, (key, value)) in reads() {
-        let write = keys.get_mut(&key).and_then(|changes| changes.writes.get_mut(&value?));
-        if let Some(write) = write.filter(|write| write.invoked <= read.visible) {
-            write.visible = write.visible.min(read.visible);
+        if let (Some(changes), Some(value)) = (keys.get_mut(&key), value) {
+            changes.note_read(value, &read);
         }
     }
     keys.values_mut().for_each(Changes::index);
