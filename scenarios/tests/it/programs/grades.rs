@@ -39,6 +39,15 @@ fn a_solution_that_cannot_run_fails_one_test_for_each_stage() {
 }
 
 #[test]
+fn commits_that_the_skeleton_cannot_see_do_not_pass() {
+    let hidden = SOLUTION.replace("self.commit_index", "self.own");
+    let solution = hidden.replace("self.own = 0", "self.own = self.commit_index = 0");
+    let folder = solved("", "");
+    let (code, out, _) = folder.file("raft.py", &solution).texts("grade --stage 2 --seeds 1");
+    assert!(code == 1 && out.contains("no server has shown a committed entry"), "{out}");
+}
+
+#[test]
 fn an_endless_loop_ends_the_grading() {
     let folder = solved("import random", "while True: pass");
     let file = "stages/1-elections.json";
@@ -66,4 +75,16 @@ fn broken_submissions_do_not_stop_the_others() {
     assert_eq!(read(&folder, "grade.xml").matches("<testcase ").count(), 4);
     assert!(read(&folder, "partitura-out/grade/cai/grade.txt").contains("neither `raft.py`"));
     assert_eq!(folder.texts("grade class --stages absent").0, 2);
+}
+
+#[test]
+fn feedback_states_once_why_a_solution_cannot_run() {
+    let folder = Folder::new("class");
+    assert_eq!(folder.texts("assignment class/ada").0, 0);
+    folder.file("class/ada/stages/1-elections.json", "{");
+    assert_eq!(folder.texts("grade class").0, 1);
+
+    let feedback = read(&folder, "partitura-out/grade/ada/grade.txt");
+    assert_eq!(feedback.matches("1-elections.json").count(), 1, "{feedback}");
+    assert_eq!(feedback.matches("as above").count(), 3, "{feedback}");
 }

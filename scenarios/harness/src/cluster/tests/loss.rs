@@ -84,6 +84,15 @@ fn a_quorum_of_all_servers_fails_only_if_the_test_demands_more() -> Result<(), T
 }
 
 #[test]
+fn a_standstill_without_a_fault_is_minimized_with_all_its_servers() -> Result<(), TestError> {
+    let failed = Failed::of(&serving::<4>(3).clients(1).seeds(0..1));
+    assert!(failed.text.contains("`serves-again` is violated"), "{}", failed.text);
+
+    // With a server less, the minimized run would fail even with this quorum.
+    serving::<3>(3).regressions(folder())
+}
+
+#[test]
 fn a_check_after_the_faults_applies_to_the_survivors() {
     let cluster = with_check(members::<3>(3)).clients(0).seeds(0..1);
     let failed = Failed::of(&cluster.survives_loss_of("leader"));

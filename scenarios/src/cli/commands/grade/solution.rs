@@ -206,9 +206,15 @@ impl Grade {
     /// The lines of all stages.
     pub(super) fn text(&self) -> String {
         let mut text = String::new();
+        let mut previous = None;
         for StageResult { name, judgment, details } in &self.stages {
+            // A problem fails all further stages, and the output of a compiler can be long.
+            let is_repeated = *judgment == Judgment::NotMet && previous == Some(details);
+            let shown = if is_repeated { "as above" } else { details };
+            previous = Some(details);
+
             let (sign, word) = judgment.words();
-            let _infallible = writeln!(text, "{sign} {name:<14} {word} · {details}");
+            let _infallible = writeln!(text, "{sign} {name:<14} {word} · {shown}");
         }
         text
     }
