@@ -90,10 +90,11 @@ pub enum Message {
     Diff(Sync),
     /// The learner removes all transactions after `keep` first.
     #[message(label = format!("TRUNC {keep}"), epoch = sync.epoch, bytes = sync.bytes())]
+    #[message(topics = super::topics::REWRITES)]
     Trunc { keep: Zxid, sync: Sync },
     /// The learner receives the whole tree.
     #[message(label = format!("SNAP {}", snapshot.zxid), epoch = sync.epoch)]
-    #[message(bytes = snapshot.tree.bytes())]
+    #[message(bytes = snapshot.tree.bytes(), topics = super::topics::REWRITES)]
     Snap { snapshot: Arc<Snapshot>, sync: Sync },
     /// The learner has the history of this epoch once it has stored everything before.
     #[message(label = "NEWLEADER {epoch}", epoch = epoch)]

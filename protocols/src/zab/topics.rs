@@ -14,3 +14,5 @@ pub(super) const APPLIES: Topics = Topics::one(3);
 pub(super) const REPLIES: Topics = Topics::one(4);
 /// Expired sessions and deleted ephemeral nodes, and the message that reports signs of life.
 pub(super) const SESSIONS: Topics = Topics::one(5);
+/// The messages TRUNC and SNAP, which remove the history of a learner or a part of it.
+pub(super) const REWRITES: Topics = Topics::one(6);

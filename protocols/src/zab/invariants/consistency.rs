@@ -11,10 +11,11 @@ use history_checkers::{
     Answer, Call, ClientHistory, KeyId, Linearizability, Model, ValueId, Verdict,
 };
 use sim_engine::{
-    End, EventId, Invariant, InvariantInfo, Look, Meaning, Operation, OperationRecord, Reads,
-    Violation,
+    Delivery, End, EventId, Invariant, InvariantInfo, Look, Meaning, Operation, OperationRecord,
+    Reads, Violation,
 };
 
+use super::dirty::{DIRTY_SNAPSHOT, DirtyServers};
 use super::info;
 use crate::kit::client_history;
 use crate::zab::ZabNode;
@@ -35,6 +36,9 @@ pub struct SequentialConsistency {
     replies: BTreeMap<u64, (Zxid, Zxid)>,
     /// An initial disk contains writes of `x`, which no client has requested.
     has_initial_writes: bool,
+    dirty_servers: DirtyServers,
+    /// The events of the replies that stem from a dirty server.
+    dirty_replies: BTreeSet<u64>,
     answered: u64,
     is_undecided: bool,
 }
@@ -54,6 +58,24 @@ impl SequentialConsistency {
 
     fn reply_before(&self, event: u64) -> (Zxid, Zxid) {
         self.replies.range(..event).next_back().map(|(_, zxids)| *zxids).unwrap_or_default()
+    }
+
+    /// Returns `true` if an operation on a key has its answer from a dirty server.
+    fn has_dirty_answer(
+        &self,
+        key: KeyId,
+        history: &ClientHistory,
+        end: &End<'_, ZabNode>,
+    ) -> bool {
+        let operations = history.operations.iter().zip(&end.history.operations);
+        let answered = operations.filter(|(it, _)| {
+            it.key == key && matches!(it.answer, Answer::Ok(_) | Answer::Refused)
+        });
+        let mut ends = answered.filter_map(|(_, record)| record.ended.as_ref());
+        ends.any(|ended| {
+            let reply = self.replies.range(..ended.event.0).next_back();
+            reply.is_some_and(|(event, _)| self.dirty_replies.contains(event))
+        })
     }
 
     /// The keys that also change without an operation: locks expire, and commands write paths.
@@ -164,10 +186,26 @@ impl Invariant<ZabNode> for SequentialConsistency {
         Reads::facts(REPLIES.and(ROLES))
     }
 
+    fn reads_deliveries(&self) -> bool {
+        true
+    }
+
+    fn deliveries(&self, _: &ZabConfig) -> Reads {
+        DirtyServers::DELIVERIES
+    }
+
+    fn delivered(&mut self, delivery: &Delivery<'_, ZabNode>) {
+        self.dirty_servers.note_delivery(delivery);
+    }
+
     fn look(&mut self, look: &Look<'_, ZabNode>) -> Result<(), Violation> {
+        self.dirty_servers.note_step(look);
         for (EventId(event), fact) in look.facts() {
-            if let Fact::ReplyReceived { zxid, .. } = *fact {
+            if let Fact::ReplyReceived { from, zxid } = *fact {
                 self.replies.insert(event, (zxid, zxid.max(self.reply_before(event).1)));
+                if self.dirty_servers.affects(from, look) {
+                    self.dirty_replies.insert(event);
+                }
             } else if let Fact::Looking { .. } = fact {
                 let server = look.memory(look.node).and_then(ZabNode::server);
                 let first = server.and_then(|server| server.durable.log.entries().first());
@@ -188,7 +226,10 @@ impl Invariant<ZabNode> for SequentialConsistency {
         let client = end.node_list().name(record.client);
         let why = format!("the order of the zxids does not explain `{what}` of {client}");
         let ended = record.ended.as_ref().map(|ended| ended.event);
-        Err(Violation::new(why, std::iter::once(record.invoked).chain(ended)))
+        let violation = Violation::new(why, std::iter::once(record.invoked).chain(ended));
+
+        let is_dirty = self.has_dirty_answer(history.operations[index].key, &history, end);
+        Err(violation.exempt_if(is_dirty, DIRTY_SNAPSHOT))
     }
 
     fn meanings(&self) -> Vec<Meaning> {

@@ -88,9 +88,9 @@ pub(super) const INFO: &[InvariantInfo] = &[
 pub(super) fn all() -> Vec<Box<dyn Invariant<ZabNode>>> {
     vec![
         each_fact::<_, ElectionSafety>(),
-        each_fact::<_, LeaderCompleteness>(),
+        Box::<WithDirtySnapshots<LeaderCompleteness>>::default(),
         Box::<WithDirtySnapshots<StateMachineSafety>>::default(),
-        each_fact::<_, Durability>(),
+        Box::<WithDirtySnapshots<Durability>>::default(),
         each_fact::<_, Integrity>(),
         each_fact::<_, PrimaryOrder>(),
         each_fact::<_, PrimaryIntegrity>(),
