@@ -10,6 +10,7 @@ use crate::preset::Detail;
 use crate::report::Report;
 use crate::sort::Sort;
 use crate::story::words;
+use crate::sweep::late_sentence;
 
 /// A longer message of a violation is complete only with `--detail full`.
 const WHY_MAX: usize = 320;
@@ -23,6 +24,7 @@ const EXPLAINED_MAX: usize = 3;
 struct Mark(char, &'static str, Style);
 
 const HELD: Mark = Mark('✓', "held", Style::Good);
+const LATE: Mark = Mark('!', "held", Style::Unsure);
 const FAILING: Mark = Mark('✕', "violated", Style::Bad);
 const ALLOWED: Mark = Mark('!', "violated", Style::Unsure);
 const KNOWN_LIMIT: Mark = Mark('!', "known limit", Style::Unsure);
@@ -71,7 +73,23 @@ impl Writer {
             self.hint(report);
             self.not_checked(report);
         }
+        self.late_recoveries(report);
         self.other_expectations(report);
+    }
+
+    /// The liveness properties that have missed the time limit of the file, and held afterwards.
+    fn late_recoveries(&mut self, report: &Report) {
+        for result in with_status(report, Status::Held) {
+            let name = result.name;
+            let Some(overtime) = report.outcome.overtime(name) else { continue };
+            // If the file insists on the limit, this stands among its unmet expectations.
+            if report.findings().iter().any(|it| it.name == name && it.weight != Weight::Counted) {
+                continue;
+            }
+
+            let text = words::spoken(&late_sentence(name, overtime));
+            self.wrapped(&self.marked(LATE), INDENT, &text);
+        }
     }
 
     /// A violation in a script is often what its author wants to show.

@@ -107,11 +107,29 @@ fn backoff_of_votes_makes_a_recovery_late() {
 }
 
 #[test]
-fn a_voter_that_looks_late_waits_for_a_repetition_that_must_come() {
+fn a_voter_that_looks_late_waits_for_a_repetition() {
     let folder = with_regression("zab-late-voter-waits-for-a-repetition");
-    assert_result(&folder, "s.json --format json", 0, "overtime_ms");
-    let words = "s.json --mutant repeats-vote-once";
-    assert_result(&folder, words, 1, "✕ violated leader-established");
+    let late = "`leader-established` was late: it held only at the check after 2 min";
+    assert_result(&folder, "s.json", 0, &format!("! held {late}"));
+    assert_result(&folder, "s.json --lang zh", 0, "超出了时限");
+
+    // A file that insists on its time limit fails.
+    let words = r#"s.json --set expect.holds=["leader-established"]"#;
+    assert_result(&folder, words, 1, &format!("✕ not met {late}"));
+}
+
+#[test]
+fn a_dirty_snapshot_explains_its_consequences_and_hides_no_mutant() {
+    let folder = with_regression("zab-dirty-snapshot-spreads");
+    let (code, summary) = folder.summary("sweep s.json --seeds 60");
+    assert_eq!(code, 0, "{summary}");
+    let violated = summary["violated"].as_array().unwrap();
+    for name in ["durability", "leader-completeness", "sequential-consistency"] {
+        assert!(violated.iter().any(|it| it["invariant"] == name), "{name}: {summary}");
+    }
+
+    let words = "s.json --mutant ack-before-fsync --set disk.sync=30ms";
+    assert_result(&folder, words, 1, "✕ violated durability");
 }
 
 #[test]
