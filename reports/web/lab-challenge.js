@@ -64,9 +64,16 @@ class Challenge {
   }
 
   /** When the engine finds the harm that the goal asks for. @param {Experiment} experiment */
-  harmTime({ answer: { guarantees } }) {
-    const wanted = guarantees.filter(({ name }) => this.task.violates.includes(name));
-    return Math.min(...wanted.map(violationTime));
+  harmTime({ answer: { guarantees }, changes: { faults } }) {
+    const { violates, last_copy: holder } = this.task;
+    const wanted = guarantees.filter(({ name }) => violates.includes(name));
+    const violated = Math.min(...wanted.map(violationTime));
+    if (!holder) return violated;
+
+    // The lesson's promotion violates the guarantee without any move.
+    const crashes = faults.filter(({ kind, values }) => kind === "crash" && values[0] === holder);
+    const crashed = Math.min(...crashes.map(({ at }) => at));
+    return Math.max(violated, crashed);
   }
 
   /** Repeats harmful moves with the rule on, which `phase` needs.

@@ -315,6 +315,8 @@ interface LabChallenge {
   steps: number[];
   at: number;
   violates: string[];
+  /** A node that must crash, too: a lost write counts as a violation while that node still has it. */
+  last_copy?: string;
   goal: Bilingual;
   situation: Bilingual;
   hint: Bilingual;

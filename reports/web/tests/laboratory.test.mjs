@@ -410,7 +410,7 @@ async function finishChallenge(link) {
   };
 }
 
-for (const [lesson, { at, violates, solution }] of Object.entries(CHALLENGES)) {
+for (const [lesson, { at, violates, last_copy: holder, solution }] of Object.entries(CHALLENGES)) {
   const options = { skip: !process.env.PARTITURA_THOROUGH };
   test(`of all simple moves in ${lesson}, those win that the rule makes harmless`, options, async () => {
     const isHarmed = ({ violated }) => violated.some((name) => violates.includes(name));
@@ -425,7 +425,8 @@ for (const [lesson, { at, violates, solution }] of Object.entries(CHALLENGES)) {
       assert.equal(played.moves, moves, "the engine accepts the move");
 
       let expected = "lost";
-      if (isHarmed(played)) {
+      const hasNoCopy = !holder || new RegExp(`crash\\+\\d+\\+${holder}$`).test(moves);
+      if (isHarmed(played) && hasNoCopy) {
         const withRule = await page.evaluate(finishChallenge, `${link}&intact=1`);
         expected = isHarmed(withRule) ? "harmed" : "won";
       }
