@@ -60,22 +60,26 @@ impl SequentialConsistency {
         self.replies.range(..event).next_back().map(|(_, zxids)| *zxids).unwrap_or_default()
     }
 
-    /// Returns `true` if an operation on a key has its answer from a dirty server.
-    fn has_dirty_answer(
-        &self,
-        key: KeyId,
-        history: &ClientHistory,
-        end: &End<'_, ZabNode>,
-    ) -> bool {
-        let operations = history.operations.iter().zip(&end.history.operations);
-        let answered = operations.filter(|(it, _)| {
-            it.key == key && matches!(it.answer, Answer::Ok(_) | Answer::Refused)
-        });
-        let mut ends = answered.filter_map(|(_, record)| record.ended.as_ref());
-        ends.any(|ended| {
+    /// Returns `true` if the history is consistent without the reads that a dirty server answered.
+    fn is_due_to_dirty_reads(&mut self, history: &ClientHistory, end: &End<'_, ZabNode>) -> bool {
+        if self.dirty_replies.is_empty() {
+            return false;
+        }
+
+        let mut rest = history.clone();
+        for (operation, record) in rest.operations.iter_mut().zip(&end.history.operations) {
+            let Some(ended) = &record.ended else { continue };
             let reply = self.replies.range(..ended.event.0).next_back();
-            reply.is_some_and(|(event, _)| self.dirty_replies.contains(event))
-        })
+            let is_dirty = reply.is_some_and(|(event, _)| self.dirty_replies.contains(event));
+            if is_dirty && matches!(operation.call, Call::Read) {
+                operation.answer = Answer::Failed;
+            }
+        }
+
+        // An undecided check proves nothing, and leaves the violation as it is.
+        let contradiction = self.contradiction(&rest, end);
+        let is_undecided = std::mem::take(&mut self.is_undecided);
+        contradiction.is_none() && !is_undecided
     }
 
     /// The keys that also change without an operation: locks expire, and commands write paths.
@@ -228,7 +232,7 @@ impl Invariant<ZabNode> for SequentialConsistency {
         let ended = record.ended.as_ref().map(|ended| ended.event);
         let violation = Violation::new(why, std::iter::once(record.invoked).chain(ended));
 
-        let is_dirty = self.has_dirty_answer(history.operations[index].key, &history, end);
+        let is_dirty = early.is_none() && self.is_due_to_dirty_reads(&history, end);
         Err(violation.exempt_if(is_dirty, DIRTY_SNAPSHOT))
     }
 

@@ -130,6 +130,13 @@ fn a_dirty_snapshot_explains_its_consequences_and_hides_no_mutant() {
 
     let words = "s.json --mutant ack-before-fsync --set disk.sync=30ms";
     assert_result(&folder, words, 1, "✕ violated durability");
+
+    // This mutant contradicts itself in its writes, for which no dirty read is to blame.
+    let (_, summary) = folder.summary("sweep s.json --seeds 40 --mutant check-without-proposals");
+    let mut violated = summary["violated"].as_array().unwrap().iter();
+    let is_found =
+        |it: &&Value| it["invariant"] == "sequential-consistency" && it["expected"] == false;
+    assert!(violated.find(is_found).unwrap()["seeds"].as_u64() > Some(35), "{summary}");
 }
 
 #[test]
