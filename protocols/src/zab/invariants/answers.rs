@@ -7,15 +7,14 @@
 
 use sim_engine::{
     Delivery, Duration, EventId, Instant, Invariant, InvariantInfo, Look, NodeId, Phase, Recovery,
-    VecMap, Violation,
+    Violation,
 };
 
-use super::dirty::DIRTY_SNAPSHOT;
+use super::dirty::{DIRTY_SNAPSHOT, DirtyServers};
 use crate::kit::{RecoveryWatch, liveness, round_trip};
 use crate::zab::ZabNode;
 use crate::zab::facts::Fact;
 use crate::zab::message::Message;
-use crate::zab::state::Zxid;
 
 /// A read can wait for a `sync`, and that for a proposal.
 const ROUND_TRIPS_MAX: u64 = 4;
@@ -27,9 +26,8 @@ pub(super) struct ServersAnswer {
     settled: Instant,
     patience: Duration,
     calm: Calm,
-    /// The end of the last SNAP that has reached each learner.
-    snapshots: VecMap<NodeId, Zxid>,
-    /// A TRUNC has cut into one. The log of that learner no longer fits the commits.
+    dirty_servers: DirtyServers,
+    /// A server has been dirty, so that its log no longer fits the commits.
     has_dirty_snapshot: bool,
     exercised: u64,
 }
@@ -126,17 +124,14 @@ impl Invariant<ZabNode> for ServersAnswer {
                     waiting.push(Request { server: to, client: from, at, event });
                 }
             }
-            Message::Snap { snapshot, .. } => {
-                self.snapshots.insert(to, snapshot.zxid);
-            }
-            Message::Trunc { keep, .. } => {
-                self.has_dirty_snapshot |= self.snapshots.get(&to).is_some_and(|end| end > keep);
-            }
-            _ => {}
+            _ => self.dirty_servers.note_delivery(delivery),
         }
     }
 
     fn look(&mut self, look: &Look<'_, ZabNode>) -> Result<(), Violation> {
+        self.dirty_servers.note_step(look);
+        self.has_dirty_snapshot |= !self.dirty_servers.is_empty();
+
         if !self.is_settled(look.at) {
             return Ok(());
         }

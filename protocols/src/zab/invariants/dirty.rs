@@ -75,7 +75,7 @@ impl DirtyServers {
         self.dirty.contains(&server)
     }
 
-    fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.dirty.is_empty()
     }
 
