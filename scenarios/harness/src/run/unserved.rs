@@ -168,6 +168,11 @@ fn ends_unserved<'r>(
     // Keep a series for each client, and for each of its keys: one shard can be down alone.
     let mut open: BTreeMap<(NodeId, Option<Key>), Series> = BTreeMap::new();
     for request in requests {
+        // Most requests neither begin nor end a series.
+        if request.is_served && open.is_empty() {
+            continue;
+        }
+
         let record = request.record;
         for key in record.operation.keys().map(Some).chain([None]) {
             if request.is_served {
