@@ -35,6 +35,16 @@ pub(crate) fn role_after(scene: &Scene<'_>, restart: &TraceEvent) -> Option<Stri
     if !new.standing.leads && meanwhile.clone().any(|state| state.standing.leads) {
         return None;
     }
+
+    // A coordinator has returned idle or with a decision. Its new role belongs to a later request.
+    let is_idle_leader = |state: &StateSpan| {
+        let standing = state.standing;
+        standing.leads && (standing.role == kind || standing.class == RoleClass::Decided)
+    };
+    if meanwhile.clone().any(is_idle_leader) {
+        return None;
+    }
+
     let is_won = new.standing.class == RoleClass::Leader
         && meanwhile.any(|state| state.standing.class == RoleClass::Candidate);
     if scene.has_captions() || !is_same_life || !is_news || is_won {

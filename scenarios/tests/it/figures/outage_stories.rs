@@ -1,5 +1,7 @@
 //! The story of a run with an outage tells what has decided it.
 
+use serde_json::json;
+
 use crate::support::folder::Folder;
 
 fn unwrapped(text: &str) -> String {
@@ -41,6 +43,22 @@ fn a_leader_that_is_elected_again_does_not_return_as_leader() {
     let (_, out, _) = folder.texts("down.json --no-files");
     assert!(out.contains("s3 leads epoch 2"), "{out}");
     assert!(!unwrapped(&out).contains("returns as leader"), "{out}");
+}
+
+#[test]
+fn a_coordinator_does_not_return_in_the_phase_of_a_later_transaction() {
+    let folder = Folder::new("outages");
+    let write = |at: &str| json!({"at": at, "do": {"write": {"key": "x", "value": 1}}});
+    let crash = json!({"at": "1s", "do": {"crash": "co"}, "lasts": "300ms"});
+    let with_empty_log = json!([crash, write("1400ms"), write("1500ms")]);
+    let with_decision = json!([write("500ms"), crash, write("1400ms")]);
+
+    for steps in [with_empty_log, with_decision] {
+        folder.file("co.json", &json!({"protocol": "2pc", "steps": steps}).to_string());
+        let (_, out, _) = folder.texts("co.json --no-files");
+        assert!(out.contains("co restarts") && out.contains("co starts T2"), "{out}");
+        assert!(!unwrapped(&out).contains("returns as"), "{out}");
+    }
 }
 
 #[test]

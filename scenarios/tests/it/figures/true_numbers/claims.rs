@@ -180,7 +180,7 @@ fn longest_outage(end: Event<'_>, _: &Words<'_>) -> Found {
 fn repetitions(first: Event<'_>, words: &Words<'_>) -> Found {
     let alike = first.onward().filter(|other| {
         let is_same = first.name() != "fault-began" || other.field("fault") == first.field("fault");
-        other.name() == first.name() && is_same
+        other.name() == first.name() && other.peer() == first.peer() && is_same
     });
     let times: Vec<u64> = alike.map(Event::at).collect();
     let last = time(words["last"])?;
