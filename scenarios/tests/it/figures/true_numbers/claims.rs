@@ -84,7 +84,7 @@ pub(super) const CLAIMS: &[Claim] = &[
         let peer = words["peer"];
         Some(silence(event, |sent| sent.node() == peer && sent.text("label").contains("PONG")))
     }),
-    claim("{} is down for {count} of the Sentinels", &["+odown"], |event, _| {
+    claim("{} counts as down for {count} of the Sentinels", &["+odown"], |event, _| {
         Some(exactly(1 + event.senders("+sdown", |sent| sent.text("label").starts_with("down"))))
     }),
     claim("{} has {count} of {} votes and leads the failover", &["+elected-leader"], |event, _| {
