@@ -33,6 +33,8 @@ const digest = () => page.evaluate(() => lab.experiment.run.data.digest);
 const kinds = () => page.evaluate(() => lab.experiment.changes.faults.map(({ kind }) => kind));
 
 async function open(hash, file = "lab/laboratory.html") {
+  // The address follows the moves with a delay. If it were still this one, nothing would open.
+  await page.evaluate(() => globalThis.saveLink?.());
   await page.goto(`file://${folder}/${file}#${hash}`);
   await page.evaluate(() => new Promise(requestAnimationFrame));
   await settled();
@@ -587,10 +589,13 @@ test("a player opens it at its moment, also from an old link, and the run goes o
   await page.goto(`file://${folder}/${file}#time=60000000`);
   await page.click("#whatIf");
   await act("n1", "crash");
-  await page.waitForSelector("#service li");
+  await page.waitForSelector("#service[aria-busy=false] li");
   assert.match(await page.textContent("#remark"), /election 150–300 ms/);
   await page.evaluate(axe.source);
-  assert.deepEqual(await page.evaluate(accessibilityDefects), []);
+  for (const isBusy of [true, false]) {
+    await page.$eval("#service", (list, isBusy) => (list.ariaBusy = `${isBusy}`), isBusy);
+    assert.deepEqual(await page.evaluate(accessibilityDefects), []);
+  }
   await page.click("#settingsDrawer summary");
 await page.check("#skips");
   await settled();
