@@ -205,7 +205,7 @@ pub(super) fn place_footer(layout: &mut Layout, report: &Report, top: Px) -> Px 
             words.push((sign, format!("{head}: {}", names.join(" · "))));
         }
     }
-    if report.invariants.is_empty() && words.is_empty() {
+    if words.is_empty() {
         words.push(('–', "No invariant was checked.".to_owned()));
     }
     let footer = footer(words, &report.full_command(), layout.width, top);

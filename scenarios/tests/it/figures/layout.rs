@@ -8,6 +8,7 @@ use reports::{Contrast, Report, terminal};
 use scenarios::{Prepared, Scenario, prepare, run};
 use sim_engine::{CauseGraph, Chain, DropCause, EventId, EventKind, Meaning, Recording, Trace};
 
+use crate::support::folder::Folder;
 use crate::support::selection::systems;
 use crate::systems::every_run::Drawn;
 
@@ -230,6 +231,16 @@ fn only_full_detail_lists_the_invariants() {
     let invariant = "at most one leader per term";
     assert!(lesson.contains(" invariants held") && !lesson.contains(invariant));
     assert!(full.contains(invariant) && full.contains(" --detail full<"));
+}
+
+#[test]
+fn a_figure_says_if_no_invariant_had_anything_to_check() {
+    let folder = Folder::new("layout-unchecked");
+    let step = r#"{"at": "1s", "lasts": "400ms", "do": {"crash": {"node": "co"}}}"#;
+    let script = format!(r#"{{"protocol": "two-phase-commit", "steps": [{step}]}}"#);
+    let (_, svg, notes) = folder.file("s.json", &script).texts("s.json --no-files --export svg=-");
+    assert!(svg.contains("No invariant was checked."), "{notes}");
+    assert!(!svg_of("split-brain", Detail::Lesson).contains("No invariant was checked."));
 }
 
 /// Checks that tags are balanced and ids are unique.

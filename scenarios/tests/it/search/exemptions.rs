@@ -81,6 +81,7 @@ fn limits_of_wipes_addresses_and_old_votes_are_named() {
         ("cluster-both-sides-fail-over", "", "keys-at-owner", "does not continue"),
         ("sentinel-crash-before-disk-error", "", "config-epoch-order", "sentinelFlushConfig"),
         ("cluster-votes-of-a-won-election", "", "views-converge", "clusterHandleSlaveFailover"),
+        ("cluster-replicas-follow-each-other", "", "members-rejoin", "the packet of a replica"),
     ] {
         let run = read(&format!("tests/testdata/regressions/{file}.json"));
         folder.file("s.json", &run.to_string());
@@ -184,6 +185,17 @@ fn a_bug_with_the_symptom_of_a_known_limit_is_a_violation() {
         let words = format!("s.json --mutant {bug}");
         assert_result(&folder, &words, 1, &format!("✕ violated {invariant}"));
     }
+}
+
+#[test]
+fn a_borrowed_epoch_excuses_only_replicas_that_follow_each_other() {
+    let folder = Folder::new("exemptions-cycle");
+    let mut run = read("tests/testdata/regressions/cluster-replicas-follow-each-other.json");
+    run["network"] = json!({"delay": {"uniform": {"min": "2ms", "max": "8ms"}}});
+    folder.file("s.json", &run.to_string());
+    assert_result(&folder, "s.json --seed 0", 0, "! known limit members-rejoin");
+    let words = "s.json --seed 0 --mutant keep-old-link";
+    assert_result(&folder, words, 1, "✕ violated members-rejoin");
 }
 
 #[test]

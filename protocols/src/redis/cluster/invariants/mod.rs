@@ -14,6 +14,7 @@ mod candidates;
 mod causes;
 mod clocks;
 mod convergence;
+mod cycles;
 mod deletions;
 mod duties;
 mod earlier;

@@ -5,10 +5,10 @@ use std::iter::successors;
 use sim_engine::{Delivery, Duration, Instant, InvariantInfo, NodeId, Recovery, Violation};
 
 use super::clocks::{Clocks, LATE_PINGS, LATE_SNAPSHOT};
+use super::cycles::Cycles;
 use super::links::{DeadLinks, LOST_PING};
 use super::recovery::{Times, instability, views};
 use super::settling::{BORROWED_EPOCH, BorrowedEpochs, Condition};
-use super::strangers::subcommand;
 use super::{Findings, Step, member};
 use crate::kit::{liveness, too_slow};
 use crate::redis::admin::Admin;
@@ -17,7 +17,7 @@ use crate::redis::invariants::{slot, snapshot_time};
 use crate::redis::message::Message;
 use crate::redis::own_config::Extremes;
 use crate::redis::roles::servers;
-use crate::redis::state::cluster::{ClusterCommand, SLOTS};
+use crate::redis::state::cluster::SLOTS;
 use crate::redis::{MasterLink, RedisNode};
 
 pub(super) const MEMBERS_REJOIN: InvariantInfo = liveness(
@@ -35,8 +35,7 @@ pub(super) struct MembersRejoin {
     streams: Vec<Option<Stream>>,
     /// The last arrival of a request for a vote.
     election_at: Option<Instant>,
-    /// The nodes that were sent `CLUSTER REPLICATE`.
-    reassigned: Vec<NodeId>,
+    cycles: Cycles,
     clocks: Clocks,
     links: DeadLinks,
 }
@@ -85,18 +84,14 @@ impl MembersRejoin {
             > Duration::ZERO
             && !node.server.master().is_some_and(MasterLink::is_up)
             && self.clocks.is_set_back(master, need, recovery);
-        let is_cut_off = follows_crashed(master, recovery) || self.is_in_cycle(master, recovery);
-        let violation = Violation::new(why, []).exempt_if(is_cut_off, SUB_REPLICA);
-        Some(violation.exempt_if(is_delayed, LATE_SNAPSHOT))
-    }
-
-    /// Returns `true` if a node and its master follow each other, and a command has told one of
-    /// them to. The other one can have followed an old claim meanwhile.
-    fn is_in_cycle(&self, node: NodeId, recovery: &Recovery<'_, RedisNode>) -> bool {
-        let master_of = |node: NodeId| member(recovery.memory(node))?.master();
-        let Some(other) = master_of(node) else { return false };
-        let is_commanded = self.reassigned.contains(&node) || self.reassigned.contains(&other);
-        is_commanded && master_of(other) == Some(node)
+        let is_cut_off =
+            follows_crashed(master, recovery) || self.cycles.is_commanded(master, recovery);
+        let is_misled = self.cycles.is_misled(master, recovery, epochs);
+        let violation = Violation::new(why, [])
+            .exempt_if(is_cut_off, SUB_REPLICA)
+            .exempt_if(is_misled, BORROWED_EPOCH)
+            .exempt_if(is_delayed, LATE_SNAPSHOT);
+        Some(violation)
     }
 }
 
@@ -156,19 +151,19 @@ impl Condition for MembersRejoin {
     }
 
     fn commanded(&mut self, node: NodeId, command: &Admin) {
-        if let Some(ClusterCommand::Replicate(_)) = subcommand(command) {
-            self.reassigned.push(node);
-        }
+        self.cycles.commanded(node, command);
     }
 
     fn look(&mut self, look: &Step<'_>) {
         self.clocks.look(look);
         self.links.look(look);
+        self.cycles.look(look);
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         self.clocks.delivered(delivery);
         self.links.delivered(delivery);
+        self.cycles.delivered(delivery);
         if let Message::Stream(_) | Message::Backlog(_) = delivery.message {
             let stream = Stream { from: delivery.from, at: delivery.at };
             *slot(&mut self.streams, delivery.to) = Some(stream);

@@ -86,11 +86,20 @@ impl BorrowedEpochs {
         node: NodeId,
         recovery: &Recovery<'_, RedisNode>,
     ) -> bool {
-        let epoch = view.config_epoch(node);
-        let own = &recovery.durable(node).nodes;
         !recovery.is_up(node)
             && view.has_slots(node)
-            && self.0.get(node.index()).is_some_and(|epochs| epochs.contains(&epoch))
+            && self.is_borrowed(node, view.config_epoch(node), recovery)
+    }
+
+    /// Returns `true` if a node has sent this epoch as a replica, and never had it.
+    pub(super) fn is_borrowed(
+        &self,
+        node: NodeId,
+        epoch: u32,
+        recovery: &Recovery<'_, RedisNode>,
+    ) -> bool {
+        let own = &recovery.durable(node).nodes;
+        self.0.get(node.index()).is_some_and(|epochs| epochs.contains(&epoch))
             && (!own.exists() || own.config_epoch(node) < epoch)
     }
 }
