@@ -23,6 +23,7 @@ pub mod gossip;
 pub mod hbase;
 pub mod hdfs;
 mod hosted;
+mod invariant_table;
 pub mod kafka;
 pub mod kit;
 pub mod lease;

@@ -118,6 +118,7 @@ mod coordinator;
 mod deprecated;
 mod details;
 mod directory;
+mod evidence;
 mod facts;
 pub mod invariants;
 mod known_limits;

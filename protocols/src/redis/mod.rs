@@ -46,6 +46,7 @@ mod client;
 pub mod cluster;
 pub mod config;
 mod events;
+mod evidence;
 mod facts;
 pub mod invariants;
 mod known_limits;

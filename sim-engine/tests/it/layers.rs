@@ -36,8 +36,8 @@ const LAYERS: [(&str, &str); 5] = [
 ];
 
 /// The files that protocols share, and the protocols that others import.
-const SHARED: &str = "kit compiled command_text values_row term embedded raft zab gossip hosted \
-                      znodes registry redis primary_backup compat";
+const SHARED: &str = "kit invariant_table compiled command_text values_row term embedded raft zab \
+                      gossip hosted znodes registry redis primary_backup compat";
 
 /// The layers of `protocols`. A folder that no other one imports needs no entry: it comes last.
 fn layers_of_protocols() -> String {
@@ -48,13 +48,15 @@ fn layers_of_protocols() -> String {
 }
 
 /// The same within a protocol; where it has a part, this is its place.
-const PARTS: &str = "map config known_limits spellings random mutants state operation admin roles \
-                     topic routing metadata timers own_config obstacles directory topics message \
-                     waits durable disk epochs events process facts channel io ipc pool caller \
-                     commands leftovers requests serf shard search controller broker resolution \
-                     group standing node server sentinel participant coordinator client \
-                     sentinel/client router invariants sentinel/invariants view details recorded \
-                     nodes script stories sentinel/recorded sentinel/protocol cluster deprecated";
+const PARTS: &str = "map config spellings mutants state operation admin roles topic routing \
+                     metadata timers own_config obstacles directory topics message waits durable \
+                     disk epochs events process facts channel io ipc pool caller commands \
+                     leftovers requests serf shard search controller broker resolution group \
+                     standing node server sentinel participant coordinator client sentinel/client \
+                     router evidence known_limits random invariants sentinel/evidence \
+                     sentinel/known_limits sentinel/invariants view details recorded nodes script \
+                     stories sentinel/recorded sentinel/protocol cluster cluster/evidence \
+                     cluster/known_limits cluster/invariants cluster/protocol deprecated";
 
 /// The place of `path` in a list: that of the longest name which it begins with.
 fn place(layers: &str, path: &str) -> Option<usize> {

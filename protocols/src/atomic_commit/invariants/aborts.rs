@@ -7,10 +7,10 @@ use sim_engine::{Delivery, EventId, Instant, Invariant, Look, Moment, Reads, Vio
 use super::deadlocks::Deadlocks;
 use super::pre_commits::PreCommits;
 use super::refusals::Refusals;
-use super::{Output, Table, outputs, phase, slot};
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::Config;
 use crate::atomic_commit::coordinator::Phase;
+use crate::atomic_commit::evidence::{Output, Table, outputs, phase, slot};
 use crate::atomic_commit::facts::{Fact, Reason};
 use crate::atomic_commit::message::{Message, Vote};
 use crate::atomic_commit::state::{Decision, Plan, Txn};

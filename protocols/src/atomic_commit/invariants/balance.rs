@@ -7,13 +7,12 @@ use sim_engine::{
     Delivery, End, EventId, Invariant, Key, Look, NodeId, NodeList, Reads, Violation,
 };
 
-use super::decisions::decision;
-use super::suspicions::Suspicions;
-use super::{Table, final_log, slot};
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::Config;
 use crate::atomic_commit::directory::participants;
+use crate::atomic_commit::evidence::{Table, decision, final_log, slot};
 use crate::atomic_commit::facts::Fact;
+use crate::atomic_commit::known_limits::suspicions::Suspicions;
 use crate::atomic_commit::roles::CommitRole;
 use crate::atomic_commit::state::{Action, Decision, Log, Plan};
 

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use sim_engine::{EventId, Instant, InvariantInfo, Look, NodeId, Violation};
 
 use super::doubts::ends_doubt;
-use super::{Table, participant};
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::{Phases, Variant};
+use crate::atomic_commit::evidence::{Table, participant};
 use crate::atomic_commit::facts::Fact;
 use crate::atomic_commit::known_limits;
 use crate::atomic_commit::state::{Plan, Txn};

@@ -2,7 +2,7 @@
 
 use sim_engine::NodeId;
 
-use super::Table;
+use crate::atomic_commit::evidence::Table;
 use crate::atomic_commit::state::Txn;
 
 #[derive(Clone, Debug, Default)]

@@ -4,9 +4,9 @@ use sim_engine::{
     EventId, Evidence, Invariant, InvariantInfo, Look, Meaning, NodeId, Reads, Violation,
 };
 
-use super::{Output, Table, outputs, slot};
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::Config;
+use crate::atomic_commit::evidence::{Output, Table, decision, outputs, slot, stated};
 use crate::atomic_commit::facts::Fact;
 use crate::atomic_commit::message::{Message, Vote};
 use crate::atomic_commit::state::{Decision, Txn};
@@ -23,27 +23,6 @@ struct DecisionEvent {
 /// A node decides: "commits T1", "aborts T1".
 fn decides(node: NodeId, event: EventId, txn: Txn, decision: Decision) -> Meaning {
     Evidence::new(node, event, format!("{decision}s {txn}")).into()
-}
-
-/// The decision that a fact contains.
-pub(super) fn decision(fact: &Fact) -> Option<(Txn, Decision)> {
-    match fact {
-        Fact::Decided { txn, decision, .. }
-        | Fact::Done { txn, decision, .. }
-        | Fact::FoundInLog { txn, decision: Some(decision) } => Some((*txn, *decision)),
-        _ => None,
-    }
-}
-
-/// The decision that a fact or a message states.
-pub(super) fn stated(output: &Output<'_>) -> Option<(Txn, Decision)> {
-    match output {
-        Output::Emitted(fact) => decision(fact),
-        Output::Sent(_, Message::Commit(txn)) => Some((*txn, Decision::Commit)),
-        Output::Sent(_, Message::Abort(txn)) => Some((*txn, Decision::Abort)),
-        Output::Sent(_, Message::Decided { txn, decision, .. }) => Some((*txn, *decision)),
-        Output::Sent(..) => None,
-    }
 }
 
 /// All nodes that decide a transaction decide the same (AC1).

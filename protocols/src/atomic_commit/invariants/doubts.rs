@@ -5,9 +5,9 @@ use sim_engine::{
     NodeList, Phase, Reads, Recovery, Violation,
 };
 
-use super::{Table, participant};
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::{Config, Phases, Variant};
+use crate::atomic_commit::evidence::{Table, participant};
 use crate::atomic_commit::facts::{Fact, Source};
 use crate::atomic_commit::known_limits;
 use crate::atomic_commit::message::Message;

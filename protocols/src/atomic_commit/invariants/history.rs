@@ -9,13 +9,12 @@ use sim_engine::{
     Operation, OperationRecord, Reads, Reply, Violation,
 };
 
-use super::decisions::decision;
-use super::suspicions::Suspicions;
-use super::{final_log, participant};
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::Config;
 use crate::atomic_commit::directory::{Directory, participants};
+use crate::atomic_commit::evidence::{decision, final_log, participant};
 use crate::atomic_commit::known_limits;
+use crate::atomic_commit::known_limits::suspicions::Suspicions;
 use crate::atomic_commit::state::{Decision, Txn};
 use crate::kit::{LINEARIZABILITY, LinearizableHistory};
 

@@ -9,8 +9,8 @@
 //! 4. A participant does not stay in doubt: `doubts`, `spreading`, `blocking`.
 //! 5. Progress after the faults have ended: `progress`, `rejoin`.
 //!
-//! A *known limit* is a violation that the published protocol has, too. `suspicions` finds those
-//! of three-phase commit, and `limits` marks them.
+//! A *known limit* is a violation that the published protocol has, too. The `known_limits` module
+//! next to this one declares and recognizes them.
 
 mod aborts;
 mod balance;
@@ -19,14 +19,12 @@ mod deadlocks;
 mod decisions;
 mod doubts;
 mod history;
-mod limits;
 mod pre_commits;
 mod progress;
 mod quorum;
 mod refusals;
 mod rejoin;
 mod spreading;
-mod suspicions;
 mod votes;
 
 pub use aborts::AbortValidity;
@@ -38,20 +36,16 @@ pub use history::LinearizableTransactions;
 pub(super) use progress::recovery_time;
 pub use votes::CommitValidity;
 
-use sim_engine::{Effect, End, EventId, Invariant, InvariantInfo, Look, NodeId};
+use sim_engine::{Invariant, InvariantInfo};
 
 use self::doubts::decision_time;
-use self::limits::WithLimits;
 use self::quorum::CommitQuorum;
 use self::rejoin::NodesRejoin;
 use self::spreading::DecisionsSpread;
-use super::{CommitNode, Server};
+use super::CommitNode;
+use super::known_limits::with_limits::WithLimits;
 use crate::atomic_commit::config::Phases;
-use crate::atomic_commit::coordinator::Phase;
-use crate::atomic_commit::facts::Fact;
-use crate::atomic_commit::message::Message;
-use crate::atomic_commit::participant::Participant;
-use crate::atomic_commit::state::{Log, Txn};
+use crate::invariant_table::{Row, create_all, descriptions};
 use crate::kit::{
     LINEARIZABILITY, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered,
     copyable, copyable_fact, liveness, safety,
@@ -121,151 +115,55 @@ const COMMIT_QUORUM: InvariantInfo = safety(
      the replies of a quorum",
 );
 
-/// The invariants of two-phase commit.
-pub(super) const INFO_2: &[InvariantInfo] = &[
-    AGREEMENT,
-    INTEGRITY,
-    COMMIT_VALIDITY,
-    ABORT_VALIDITY,
-    TERMINATION,
-    STRICT_TWO_PHASE_LOCKING,
-    TOTAL_BALANCE,
-    NON_BLOCKING,
-    LINEARIZABILITY,
-    NODES_REJOIN,
-    REQUESTS_ANSWERED,
-    OPERATIONS_SUCCEED,
-    DECISIONS_SPREAD,
-    NO_UNILATERAL_DECISION,
+/// The invariants about decisions. Two-phase commit never violates them.
+const DECISIONS_2: &[Row<CommitNode>] =
+    &[Row::new(AGREEMENT, copyable_fact::<_, Agreement>), copyable_row::<Integrity>(INTEGRITY)];
+
+/// The same for three-phase commit, which is known to violate them under some faults.
+const DECISIONS_3: &[Row<CommitNode>] = &[
+    Row::new(AGREEMENT, || WithLimits::boxed(copyable_fact::<_, Agreement>())),
+    Row::new(INTEGRITY, || WithLimits::boxed(copyable(Integrity::default()))),
 ];
 
-/// The invariants of three-phase commit, whose participants can take over and decide.
-pub(super) const INFO_3: &[InvariantInfo] = &[
-    AGREEMENT,
-    INTEGRITY,
-    COMMIT_VALIDITY,
-    ABORT_VALIDITY,
-    TERMINATION,
-    STRICT_TWO_PHASE_LOCKING,
-    TOTAL_BALANCE,
-    NON_BLOCKING,
-    LINEARIZABILITY,
-    NODES_REJOIN,
-    REQUESTS_ANSWERED,
-    OPERATIONS_SUCCEED,
-    DECISIONS_SPREAD,
-    COMMIT_QUORUM,
+/// The invariants that both protocols check in the same way.
+const SHARED: &[Row<CommitNode>] = &[
+    copyable_row::<CommitValidity>(COMMIT_VALIDITY),
+    copyable_row::<AbortValidity>(ABORT_VALIDITY),
+    copyable_row::<Termination>(TERMINATION),
+    copyable_row::<StrictTwoPhaseLocking>(STRICT_TWO_PHASE_LOCKING),
+    copyable_row::<TotalBalance>(TOTAL_BALANCE),
+    Row::new(NON_BLOCKING, copyable_fact::<_, NonBlocking>),
+    copyable_row::<LinearizableTransactions>(LINEARIZABILITY),
+    copyable_row::<NodesRejoin>(NODES_REJOIN),
+    copyable_row::<RequestsAnswered<CommitNode>>(REQUESTS_ANSWERED),
+    copyable_row::<OperationsSucceed<CommitNode>>(OPERATIONS_SUCCEED),
+    copyable_row::<DecisionsSpread>(DECISIONS_SPREAD),
 ];
 
-/// The checkers for a run.
+/// In two-phase commit, a participant that has voted yes never decides by itself.
+const ONLY_2: &[Row<CommitNode>] = &[copyable_row::<NoUnilateralDecision>(NO_UNILATERAL_DECISION)];
+
+/// In three-phase commit, it can take over and decide, but may need a quorum for that.
+const ONLY_3: &[Row<CommitNode>] = &[copyable_row::<CommitQuorum>(COMMIT_QUORUM)];
+
+/// The row of an invariant that `explore` can copy in the middle of a run.
+const fn copyable_row<I>(info: InvariantInfo) -> Row<CommitNode>
+where
+    I: Invariant<CommitNode> + Clone + Default + 'static,
+{
+    Row::new(info, || copyable(I::default()))
+}
+
+/// The descriptions of the invariants of two-phase commit.
+pub(super) const INFO_2: &[InvariantInfo] = descriptions!(DECISIONS_2, SHARED, ONLY_2);
+
+/// The descriptions of the invariants of three-phase commit.
+pub(super) const INFO_3: &[InvariantInfo] = descriptions!(DECISIONS_3, SHARED, ONLY_3);
+
+/// Creates the invariants for a run.
 pub(super) fn of(phases: Phases) -> Vec<Box<dyn Invariant<CommitNode>>> {
-    let has_limits = phases == Phases::Three;
-    let with_limits = |invariant| if has_limits { WithLimits::boxed(invariant) } else { invariant };
-    let mut all: Vec<Box<dyn Invariant<CommitNode>>> = vec![
-        with_limits(copyable_fact::<_, Agreement>()),
-        with_limits(copyable(Integrity::default())),
-        copyable(CommitValidity::default()),
-        copyable(AbortValidity::default()),
-        copyable(Termination::default()),
-        copyable(StrictTwoPhaseLocking::default()),
-        copyable(TotalBalance::default()),
-        copyable_fact::<_, NonBlocking>(),
-        copyable(LinearizableTransactions::default()),
-        copyable(NodesRejoin::default()),
-        copyable(RequestsAnswered::default()),
-        copyable(OperationsSucceed::default()),
-        copyable(DecisionsSpread::default()),
-    ];
-    all.push(match phases {
-        Phases::Two => copyable(NoUnilateralDecision::default()),
-        Phases::Three => copyable(CommitQuorum::default()),
-    });
-    all
-}
-
-/// A message or fact that a step has released.
-enum Output<'a> {
-    /// A sent message, with its receiver.
-    Sent(NodeId, &'a Message),
-    /// An emitted fact.
-    Emitted(&'a Fact),
-}
-
-/// The messages and facts that a step has released, in order, with their events.
-fn outputs<'a>(
-    look: &Look<'a, CommitNode>,
-) -> impl Iterator<Item = (EventId, Output<'a>)> + use<'a> {
-    look.released.iter().filter_map(|released| match &released.effect {
-        Effect::Send { to, message } | Effect::SendNow { to, message } => {
-            Some((released.id, Output::Sent(*to, message)))
-        }
-        Effect::Emit(fact) | Effect::EmitNow(fact) => Some((released.id, Output::Emitted(fact))),
-        _ => None,
-    })
-}
-
-/// The participant in the memory of a node, if that is up.
-fn participant(memory: Option<&CommitNode>) -> Option<&Participant> {
-    match memory?.server()? {
-        Server::Participant(participant) => Some(participant),
-        Server::Coordinator(_) => None,
-    }
-}
-
-/// The phase of a transaction in the memory of a node, if that is a coordinator and knows it.
-fn phase(memory: Option<&CommitNode>, txn: Txn) -> Option<Phase> {
-    match memory?.server()? {
-        Server::Coordinator(coordinator) => Some(coordinator.active.get(txn)?.phase),
-        Server::Participant(_) => None,
-    }
-}
-
-/// The log in the memory of a node, if that is up. It includes writes that are not yet on disk.
-fn log_of(memory: Option<&CommitNode>) -> Option<&Log> {
-    match memory?.server()? {
-        Server::Participant(participant) => Some(&participant.log),
-        Server::Coordinator(coordinator) => Some(&coordinator.log),
-    }
-}
-
-/// The log of a node at the end: in memory while the node is up, else on its disk.
-fn final_log<'a>(end: &End<'a, CommitNode>, id: NodeId) -> &'a Log {
-    log_of(end.memory(id)).unwrap_or_else(|| end.durable(id))
-}
-
-/// The entry of `table` for `txn`; grows the table as needed. Transactions are numbered without
-/// gaps.
-fn slot<T: Default>(table: &mut Vec<T>, txn: Txn) -> &mut T {
-    let index = usize::try_from(txn.0).unwrap_or(usize::MAX);
-    if table.len() <= index {
-        // Doubles the size, so that most calls need not grow it.
-        table.resize_with((index + 1).next_power_of_two(), T::default);
-    }
-    &mut table[index]
-}
-
-/// A value for each node and transaction: one list per node, so that a transaction allocates
-/// nothing.
-#[derive(Clone, Debug)]
-struct Table<T>(Vec<Vec<T>>);
-
-impl<T> Default for Table<T> {
-    fn default() -> Self {
-        Self(Vec::new())
-    }
-}
-
-impl<T: Default> Table<T> {
-    fn at(&mut self, node: NodeId, txn: Txn) -> &mut T {
-        if self.0.len() <= node.index() {
-            self.0.resize_with(node.index() + 1, Vec::new);
-        }
-        slot(&mut self.0[node.index()], txn)
-    }
-
-    fn clear(&mut self, node: NodeId) {
-        if let Some(row) = self.0.get_mut(node.index()) {
-            row.clear();
-        }
+    match phases {
+        Phases::Two => create_all(&[DECISIONS_2, SHARED, ONLY_2]),
+        Phases::Three => create_all(&[DECISIONS_3, SHARED, ONLY_3]),
     }
 }

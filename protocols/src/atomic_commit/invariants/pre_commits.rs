@@ -3,9 +3,9 @@
 
 use sim_engine::{Delivery, EventId, Look, NodeId, Violation};
 
-use super::{Table, phase};
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::coordinator::Phase;
+use crate::atomic_commit::evidence::{Table, phase};
 use crate::atomic_commit::facts::{Fact, Reason};
 use crate::atomic_commit::state::Txn;
 

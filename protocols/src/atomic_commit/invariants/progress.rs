@@ -10,9 +10,10 @@ use sim_engine::{
     Phase,
 };
 
-use super::{decision_time, participant};
+use super::decision_time;
 use crate::atomic_commit::config::LATE_NOTICE;
 use crate::atomic_commit::config::{Config, Phases};
+use crate::atomic_commit::evidence::participant;
 use crate::atomic_commit::message::RESTARTED;
 use crate::atomic_commit::roles::CommitRole;
 use crate::atomic_commit::{CommitNode, Server};

@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use sim_engine::{Delivery, EventId, Invariant, Look, NodeId, Reads, Violation};
 
-use super::{COMMIT_QUORUM, Output, outputs, phase, slot};
+use super::COMMIT_QUORUM;
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::{Config, Variant};
 use crate::atomic_commit::coordinator::Phase;
+use crate::atomic_commit::evidence::{Output, outputs, phase, slot};
 use crate::atomic_commit::facts::{Fact, Reason};
 use crate::atomic_commit::message::{Message, State};
 use crate::atomic_commit::state::{Decision, Plan, PreDecision, Txn};

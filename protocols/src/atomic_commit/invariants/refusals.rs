@@ -2,8 +2,8 @@
 
 use sim_engine::{EventId, Look};
 
-use super::{Table, participant};
 use crate::atomic_commit::CommitNode;
+use crate::atomic_commit::evidence::{Table, participant};
 use crate::atomic_commit::facts::Fact;
 use crate::atomic_commit::state::{Action, Plan, Waiter};
 

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use sim_engine::{EventId, Invariant, Look, NodeId, Reads, Violation};
 
-use super::{Output, Table, outputs, slot};
 use crate::atomic_commit::CommitNode;
 use crate::atomic_commit::config::Config;
+use crate::atomic_commit::evidence::{Output, Table, outputs, slot};
 use crate::atomic_commit::facts::{Fact, Reason};
 use crate::atomic_commit::message::{Message, Vote};
 use crate::atomic_commit::roles::CommitRole;

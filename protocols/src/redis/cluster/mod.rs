@@ -17,6 +17,7 @@
 
 mod client;
 mod config;
+mod evidence;
 mod facts;
 pub mod invariants;
 mod known_limits;

@@ -1,64 +1,16 @@
 //! Replicas receive the stream of their masters again after a recovery.
 
-use sim_engine::{DiskSpec, Duration, Link, NodeId, NodeList, Recovery, Violation};
+use sim_engine::{NodeId, NodeList, Recovery, Violation};
 
 use super::server;
 use crate::kit::{RecoveryInvariant, connection_fault, node_fault, to_u64};
-use crate::redis::config::{AppendFsync, RedisConfig, transfer_time};
+use crate::redis::config::{AppendFsync, RedisConfig};
+use crate::redis::evidence::catch_up::{Unconnected, level_of, time_to_reach_all, unconnected};
 use crate::redis::own_config::Extremes;
 use crate::redis::roles::{RedisRole, servers};
 use crate::redis::server::Hold;
 use crate::redis::state::Refusal;
 use crate::redis::{MasterLink, RedisNode, Server};
-
-/// The time for connection attempts, beside the timeouts of both sides. The kernel repeats an
-/// attempt five times after 1 s, then after 2 and 4 s.
-const ATTEMPTS: Duration = Duration::secs(8);
-
-/// The period of `replicationCron`, and the unit of its timeouts.
-pub(in crate::redis) const CRON: Duration = Duration::secs(1);
-
-/// The time for a small snapshot: a master checks every 100 ms whether its file is complete.
-pub(in crate::redis) const SNAPSHOT_MIN: Duration = Duration::millis(250);
-
-/// The times that replicas need without faults.
-#[derive(Clone, Copy, Debug)]
-struct Times {
-    /// Until each replica has replaced a silent link.
-    reconnection: Duration,
-    /// From the time at which a server can serve a replica until that receives the stream.
-    synchronization: Duration,
-}
-
-impl Times {
-    fn new(config: &RedisConfig, link: &Link, disk: DiskSpec, snapshot: Duration) -> Self {
-        // A side notices a silent link after `repl_timeout`, in the worst case one after the other.
-        let reconnection = config.repl_timeout.times(2) + ATTEMPTS;
-        // A refusal, the connection, three requests and the snapshot: five round trips.
-        let messages = link.delay.longest().times(10);
-        let delay = if config.repl_diskless_sync {
-            config.repl_diskless_sync_delay
-        } else {
-            Duration::ZERO
-        };
-        // Both sides can sync the snapshot, after a write for another purpose.
-        let transfer = snapshot.max(SNAPSHOT_MIN) + disk.sync.longest().times(4);
-        // Only the periodic work repeats a refused attempt, and ends the delay.
-        let synchronization = CRON + messages + delay + CRON + transfer;
-        Self { reconnection, synchronization }
-    }
-
-    fn of(recovery: &Recovery<'_, RedisNode>) -> Self {
-        let config = Extremes::after(recovery).longest;
-        Self::new(&config, recovery.usual_link(), recovery.usual_disk(), snapshot_time(recovery))
-    }
-
-    /// A replica without a stream refuses its own replicas (`syncCommand`), so the levels of a
-    /// chain synchronize one after the other.
-    fn at_level(self, level: u64) -> Duration {
-        self.reconnection + self.synchronization.times(level)
-    }
-}
 
 /// After a recovery, the link of each replica to its master is up.
 #[derive(Clone, Debug, Default)]
@@ -73,8 +25,7 @@ impl RecoveryInvariant<RedisNode> for ReplicasCatchUp {
             return Some(why.to_owned());
         }
         let time = recovery.window.length();
-        let levels = recovery.node_list().ids().filter_map(|node| level_of(recovery, node));
-        let need = Times::of(recovery).at_level(levels.max().unwrap_or(0));
+        let need = time_to_reach_all(recovery);
         if time < need {
             return Some(format!("a replica may need {need}, but the time limit is {time}"));
         }
@@ -95,33 +46,6 @@ impl RecoveryInvariant<RedisNode> for ReplicasCatchUp {
             format!("{replica} does not receive the stream of {master} {since} after the recovery");
         Err(Violation::new(why, []))
     }
-}
-
-/// A replica without the stream of its master.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Unconnected {
-    pub(super) replica: NodeId,
-    pub(super) master: NodeId,
-    since: Duration,
-}
-
-/// The replicas whose links have been down for as long as a synchronization can take. If the
-/// recovery is shorter than that, each link that is down counts.
-pub(super) fn unconnected(recovery: &Recovery<'_, RedisNode>) -> impl Iterator<Item = Unconnected> {
-    let times = Times::of(recovery);
-    let length = recovery.at.since(recovery.window.since);
-    servers(recovery.node_list()).filter_map(move |replica| {
-        let link = server(recovery.memory(replica))?.master().filter(|link| !link.is_up())?;
-        let need = times.at_level(level_of(recovery, replica)?);
-        let down_for = recovery.machine(replica).time_of_day.since(link.down_since());
-        let found = Unconnected { replica, master: link.node(), since: need.min(length) };
-        (length < need || down_for >= need).then_some(found)
-    })
-}
-
-/// The longest time of one attempt to synchronize.
-pub(super) fn synchronization_time(recovery: &Recovery<'_, RedisNode>) -> Duration {
-    Times::of(recovery).synchronization
 }
 
 /// Returns a state of a server that no end of faults corrects. `commands-take-effect` requires that
@@ -174,11 +98,6 @@ pub(super) fn has_proved_disk_error(
     is_required && node_list.had_disk_error(node)
 }
 
-/// The time until the replicas of a master receive its stream, and the master has counted them.
-pub(super) fn time_to_reach_master(recovery: &Recovery<'_, RedisNode>) -> Duration {
-    Times::of(recovery).at_level(1) + CRON
-}
-
 /// With `appendfsync always`, a reply waits for a running sync, for that of a snapshot, and for
 /// that of the writes before it.
 fn is_slowed_by_log(config: &RedisConfig, recovery: &Recovery<'_, RedisNode>) -> bool {
@@ -188,40 +107,4 @@ fn is_slowed_by_log(config: &RedisConfig, recovery: &Recovery<'_, RedisNode>) ->
     config.appendonly
         && config.appendfsync == AppendFsync::Always
         && round_trip + recovery.usual_disk().sync.longest().times(3) > patience
-}
-
-/// The time for the longest chain that commands can make of these servers, with small snapshots.
-pub(in crate::redis) fn time_to_catch_up(
-    config: &RedisConfig,
-    node_list: &NodeList<RedisRole>,
-    link: &Link,
-    disk: DiskSpec,
-) -> Duration {
-    let replicas = servers(node_list).skip(1).count();
-    let level = u64::try_from(replicas).unwrap_or(u64::MAX);
-    Times::new(config, link, disk, SNAPSHOT_MIN).at_level(level)
-}
-
-/// The time to save, send and load the largest snapshot twice: a replica can wait for another one.
-pub(in crate::redis) fn snapshot_time(recovery: &Recovery<'_, RedisNode>) -> Duration {
-    let config = Extremes::after(recovery).longest;
-    let time = |node: NodeId| {
-        let keys = server(recovery.memory(node))?.keyspace();
-        let save = config.rdb_key_save_delay.times(keys.len())
-            + transfer_time(keys.bytes(), config.rdb_save_rate);
-        let load = transfer_time(keys.bytes(), config.rdb_load_rate);
-        Some(config.fork + save + load)
-    };
-    let longest = recovery.node_list().ids().filter_map(time).max();
-    longest.unwrap_or(Duration::ZERO).times(2)
-}
-
-/// Returns the number of links from a server to its master, if it follows one that runs.
-pub(super) fn level_of(recovery: &Recovery<'_, RedisNode>, mut node: NodeId) -> Option<u64> {
-    // Replicas can follow each other in a circle.
-    for level in (0_u64..).take(recovery.node_list().len()) {
-        let Some(link) = server(recovery.memory(node))?.master() else { return Some(level) };
-        node = link.node();
-    }
-    None
 }

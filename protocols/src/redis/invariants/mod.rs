@@ -15,7 +15,6 @@ mod lag;
 mod losses;
 mod moves;
 mod offsets;
-mod overflows;
 mod prefix;
 mod replies;
 mod self_reported;
@@ -25,7 +24,7 @@ mod wait;
 
 pub use acknowledged::AcknowledgedWrites;
 pub use catch_up::ReplicasCatchUp;
-pub(super) use catch_up::{CRON, SNAPSHOT_MIN, server_fault, snapshot_time, time_to_catch_up};
+pub(super) use catch_up::server_fault;
 pub(super) use commands::{COMMANDS_TAKE_EFFECT, CommandsTakeEffect};
 pub use data::EqualData;
 pub use lag::BoundedLag;
@@ -38,14 +37,18 @@ pub use synchronization::{NoNeedlessFullSync, NoSyncWithoutMaster};
 
 use std::borrow::Cow;
 
-use sim_engine::{Effect, EventId, Invariant, InvariantInfo, InvariantKind, LinkId, Look, NodeId};
+use sim_engine::{EventId, Invariant, InvariantInfo, InvariantKind, Look, NodeId};
 
-use super::roles::Port;
+pub(super) use super::evidence::catch_up::{CRON, SNAPSHOT_MIN, snapshot_time, time_to_catch_up};
+pub(super) use super::evidence::server;
+use super::evidence::{closed_links, overflowed_replicas};
+use super::known_limits::overflows::Overflows;
 use super::server::Server;
-use super::{Fact, Instance, RedisConfig, RedisNode};
+use super::{RedisConfig, RedisNode};
+use crate::invariant_table::{Row, create_all, descriptions};
 use crate::kit::{
-    FactInvariant, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered,
-    conditional, each_fact, each_recovery,
+    OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered, conditional,
+    each_recovery, liveness, safety,
 };
 
 pub(super) const ACKNOWLEDGED_WRITES: InvariantInfo = InvariantInfo {
@@ -57,87 +60,70 @@ pub(super) const ACKNOWLEDGED_WRITES: InvariantInfo = InvariantInfo {
     short: "acknowledged writes survive",
 };
 
-/// The invariants of replication.
-pub const INFO: &[InvariantInfo] = &[
-    InvariantInfo {
-        name: "equal-offset-equal-data",
-        kind: InvariantKind::Safety,
-        statement: "servers with the same replication ID and offset have the same data",
-        short: "same ID and offset: same data",
-    },
-    InvariantInfo {
-        name: "replication-prefix",
-        kind: InvariantKind::Safety,
-        statement: "a replica has executed a prefix of the stream of its master",
-        short: "replicas have a prefix of the stream",
-    },
-    InvariantInfo {
-        name: "offset-monotonicity",
-        kind: InvariantKind::Safety,
-        statement: "the offset of a server decreases only when it loads a snapshot",
-        short: "offsets only increase",
-    },
-    NoNeedlessFullSync::INFO,
-    NoSyncWithoutMaster::INFO,
-    InvariantInfo {
-        name: "bounded-replica-lag",
-        kind: InvariantKind::Safety,
-        statement: "a master with min-replicas-to-write refuses writes 1 s after too many replicas \
-                    exceed min-replicas-max-lag",
-        short: "no writes without recent replicas",
-    },
-    wait::WAIT_MEANS_EXECUTED,
-    ACKNOWLEDGED_WRITES,
-    InvariantInfo {
-        name: "replicas-catch-up",
-        kind: InvariantKind::Liveness,
-        statement: "replicas receive the stream of their masters after a recovery",
-        short: "replicas catch up after recovery",
-    },
-    COMMANDS_TAKE_EFFECT,
+const EQUAL_DATA: InvariantInfo = safety(
+    "equal-offset-equal-data",
+    "same ID and offset: same data",
+    "servers with the same replication ID and offset have the same data",
+);
+const REPLICATION_PREFIX: InvariantInfo = safety(
+    "replication-prefix",
+    "replicas have a prefix of the stream",
+    "a replica has executed a prefix of the stream of its master",
+);
+const OFFSET_MONOTONICITY: InvariantInfo = safety(
+    "offset-monotonicity",
+    "offsets only increase",
+    "the offset of a server decreases only when it loads a snapshot",
+);
+const BOUNDED_LAG: InvariantInfo = safety(
+    "bounded-replica-lag",
+    "no writes without recent replicas",
+    "a master with min-replicas-to-write refuses writes 1 s after too many replicas exceed \
+     min-replicas-max-lag",
+);
+const REPLICAS_CATCH_UP: InvariantInfo = liveness(
+    "replicas-catch-up",
+    "replicas catch up after recovery",
+    "replicas receive the stream of their masters after a recovery",
+);
+
+/// The invariants of replication, which Sentinel checks as well.
+pub(super) const REPLICATION: &[Row<RedisNode>] = &[
+    Row::of::<EqualData>(EQUAL_DATA),
+    Row::of::<ReplicationPrefix>(REPLICATION_PREFIX),
+    Row::of::<OffsetMonotonicity>(OFFSET_MONOTONICITY),
+    Row::of_facts::<NoNeedlessFullSync>(),
+    Row::of_facts::<NoSyncWithoutMaster>(),
+    Row::of::<BoundedLag>(BOUNDED_LAG),
+    Row::of::<wait::WaitReplies>(wait::WAIT_MEANS_EXECUTED),
+    Row::of::<AcknowledgedWrites>(ACKNOWLEDGED_WRITES),
+    Row::new(REPLICAS_CATCH_UP, || {
+        conditional::<_, Overflows>(each_recovery::<_, ReplicasCatchUp>())
+    }),
+    Row::of::<CommandsTakeEffect>(COMMANDS_TAKE_EFFECT),
 ];
 
-/// The same and those of clients, for a system in which only commands change roles.
-pub(super) const WITH_CLIENTS: &[InvariantInfo] = &{
-    let mut all = [OPERATIONS_SUCCEED; INFO.len() + 3];
-    all[INFO.len()] = REQUESTS_ANSWERED;
-    all[INFO.len() + 2] = replies::REPLIES_FIT_COMMANDS;
-    all.split_at_mut(INFO.len()).0.copy_from_slice(INFO);
-    all
-};
+/// The invariants about clients, for a system in which only commands change roles.
+const CLIENTS: &[Row<RedisNode>] = &[
+    Row::of::<RequestsAnswered<RedisNode>>(REQUESTS_ANSWERED),
+    Row::of::<OperationsSucceed<RedisNode>>(OPERATIONS_SUCCEED),
+    Row::of::<replies::RepliesFitCommands>(replies::REPLIES_FIT_COMMANDS),
+];
+
+/// The descriptions of the invariants of replication.
+pub const INFO: &[InvariantInfo] = descriptions!(REPLICATION);
+
+/// The same, followed by the descriptions of the invariants about clients.
+pub(super) const WITH_CLIENTS: &[InvariantInfo] = descriptions!(REPLICATION, CLIENTS);
 
 /// Creates the invariants of replication for a run.
 pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
-    vec![
-        Box::new(EqualData::default()),
-        Box::new(ReplicationPrefix::default()),
-        Box::new(OffsetMonotonicity::default()),
-        each_fact::<_, NoNeedlessFullSync>(),
-        each_fact::<_, NoSyncWithoutMaster>(),
-        Box::new(BoundedLag::default()),
-        Box::new(wait::WaitReplies::default()),
-        Box::new(AcknowledgedWrites::default()),
-        conditional::<_, overflows::Overflows>(each_recovery::<_, ReplicasCatchUp>()),
-        Box::new(CommandsTakeEffect::default()),
-    ]
+    create_all(&[REPLICATION])
 }
 
 /// Creates the invariants of [`WITH_CLIENTS`].
 pub(super) fn with_clients() -> Vec<Box<dyn Invariant<RedisNode>>> {
-    let mut all = all();
-    all.push(Box::new(RequestsAnswered::<RedisNode>::default()));
-    all.push(Box::new(OperationsSucceed::<RedisNode>::default()));
-    all.push(Box::new(replies::RepliesFitCommands::default()));
-    all
-}
-
-/// Returns the server at a node; `None` for other nodes, and while it is down.
-pub(super) fn server(node: Option<&RedisNode>) -> Option<&Server> {
-    match node?.server()? {
-        Instance::Server(server) => Some(server),
-        Instance::Sentinel(_) => None,
-        Instance::Member(member) => Some(&member.server),
-    }
+    create_all(&[REPLICATION, CLIENTS])
 }
 
 /// Returns the server that processed the step.
@@ -179,21 +165,4 @@ pub(super) fn has_waited(look: &Look<'_, RedisNode>, effect: EventId) -> bool {
 /// Returns the server in the state in which it emitted a fact.
 fn emitter<'a>(look: &Look<'a, RedisNode>, fact: EventId) -> Option<&'a Server> {
     if has_waited(look, fact) { None } else { stepped(look) }
-}
-
-/// Returns the replication links that a server closes in this step.
-fn closed_links(look: &Look<'_, RedisNode>) -> impl Iterator<Item = LinkId<Port>> {
-    look.released.iter().filter_map(|released| match released.effect {
-        Effect::Close(link) if link.port == Port::Replication => Some(link),
-        _ => None,
-    })
-}
-
-/// Returns the replicas that a master drops in this step because their output buffers are full.
-fn overflowed_replicas(look: &Look<'_, RedisNode>) -> impl Iterator<Item = NodeId> {
-    let reported = look.facts().filter_map(|(_, fact)| match fact {
-        Fact::BufferLimit { replica, .. } => Some(*replica),
-        _ => None,
-    });
-    reported.filter(|replica| closed_links(look).any(|link| link.peer == *replica))
 }

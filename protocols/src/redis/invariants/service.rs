@@ -9,7 +9,6 @@
 
 use sim_engine::{Duration, Link, NodeId, NodeList, Phase, Recovery};
 
-use super::catch_up::{level_of, time_to_reach_master};
 use super::{ReplicasCatchUp, server};
 use crate::kit::{
     RecoveryInvariant, connection_fault, reply_limit, to_u64, too_slow, with_clients,
@@ -17,6 +16,7 @@ use crate::kit::{
 use crate::redis::RedisNode;
 use crate::redis::client::REFUSALS;
 use crate::redis::config::RedisConfig;
+use crate::redis::evidence::catch_up::{level_of, time_to_reach_master};
 use crate::redis::roles::{ClientSettings, RedisRole, servers};
 use crate::redis::server::{Hold, MasterLink, Server};
 use crate::redis::state::Refusal;

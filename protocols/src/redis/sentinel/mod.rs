@@ -62,6 +62,7 @@ mod administration;
 mod client;
 mod consistency;
 mod election;
+mod evidence;
 mod failover;
 mod hello;
 mod inspection;

@@ -10,11 +10,11 @@ use sim_engine::{
     Violation,
 };
 
-use super::dirty::DirtyServers;
 use crate::kit::{RecoveryWatch, liveness, round_trip};
 use crate::zab::ZabNode;
 use crate::zab::facts::Fact;
 use crate::zab::known_limits;
+use crate::zab::known_limits::dirty::DirtyServers;
 use crate::zab::message::Message;
 
 /// A read can wait for a `sync`, and that for a proposal.

@@ -15,13 +15,13 @@ use sim_engine::{
     Reads, Violation,
 };
 
-use super::dirty::DirtyServers;
 use super::info;
 use crate::kit::client_history;
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;
 use crate::zab::known_limits;
+use crate::zab::known_limits::dirty::DirtyServers;
 use crate::zab::state::{Change, REFUSALS, Txn, Zxid};
 use crate::zab::topics::{REPLIES, ROLES};
 

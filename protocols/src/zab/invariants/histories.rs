@@ -7,6 +7,7 @@ use crate::kit::{Checked, FactInvariant};
 use crate::zab::ZabNode;
 use crate::zab::config::ZabConfig;
 use crate::zab::facts::Fact;
+use crate::zab::known_limits::dirty::{Affected, DirtyServers};
 use crate::zab::server::Role;
 use crate::zab::topics::{APPLIES, COMMITS, ROLES};
 
@@ -74,5 +75,11 @@ impl FactInvariant<ZabNode> for HistoryPrefix {
             return Err(Violation::new(why, [event]));
         }
         Ok(true)
+    }
+}
+
+impl Affected for HistoryPrefix {
+    fn is_dirty(_: &Fact, look: &Look<'_, ZabNode>, servers: &DirtyServers) -> bool {
+        servers.affects(look.node, look)
     }
 }

@@ -7,7 +7,6 @@ use sim_engine::{
 
 use super::backoff::Backoff;
 use super::followers::Followers;
-use super::known_epochs::KnownEpochs;
 use super::timing::establishment;
 use crate::kit::{
     RecoveringService, RecoveryWatch, impairment, left_behind, liveness, reply_limit, too_slow,
@@ -16,6 +15,7 @@ use crate::kit::{
 use crate::zab::ZabNode;
 use crate::zab::facts::Fact;
 use crate::zab::known_limits;
+use crate::zab::known_limits::known_epochs::KnownEpochs;
 use crate::zab::roles::Ensemble;
 use crate::zab::server::Server;
 use crate::zab::state::Zxid;

@@ -1,7 +1,7 @@
 //! The invariants of ZAB. Junqueira, Reed and Serafini define integrity, total order, agreement and
 //! the three forms of primary order; equal states at each index imply total order and agreement.
 //!
-//! `all` lists them. In the order of reading:
+//! `TABLE` lists them. In the order of reading:
 //!
 //! 1. The broadcast: `replicated`, `order`.
 //! 2. A change of the leader: `epochs`, `discovery`, `histories`.
@@ -13,13 +13,11 @@ mod abandoned;
 mod answers;
 mod backoff;
 mod consistency;
-mod dirty;
 mod discovery;
 mod epochs;
 mod expiry;
 mod followers;
 mod histories;
-mod known_epochs;
 mod liveness;
 mod moves;
 mod notifications;
@@ -41,7 +39,6 @@ pub(super) use timing::recovery_time;
 
 use abandoned::SessionsEnd;
 use answers::ServersAnswer;
-use dirty::WithDirtySnapshots;
 use discovery::Discovery;
 use expiry::SessionLifetime;
 use liveness::ServersRejoin;
@@ -51,9 +48,11 @@ use sim_engine::{Invariant, InvariantInfo, InvariantKind};
 use watches::RequestedWatches;
 
 use super::ZabNode;
+use super::known_limits::dirty::{Affected, WithDirtySnapshots};
+use crate::invariant_table::{Row, create_all, descriptions};
 use crate::kit::{
     Durability, ElectionSafety, FactInvariant, LeaderCompleteness, OPERATIONS_SUCCEED,
-    OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered, StateMachineSafety, conditional,
+    OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered, StateMachineSafety, boxed, conditional,
     each_fact,
 };
 
@@ -61,50 +60,38 @@ const fn info(name: &'static str, short: &'static str, statement: &'static str) 
     InvariantInfo { name, kind: InvariantKind::Safety, statement, short }
 }
 
-/// All invariants, as listed for users.
-pub(super) const INFO: &[InvariantInfo] = &[
-    <ElectionSafety as FactInvariant<ZabNode>>::INFO,
-    <LeaderCompleteness as FactInvariant<ZabNode>>::INFO,
-    <StateMachineSafety as FactInvariant<ZabNode>>::INFO,
-    <Durability as FactInvariant<ZabNode>>::INFO,
-    Integrity::INFO,
-    PrimaryOrder::INFO,
-    PrimaryIntegrity::INFO,
-    EpochOrder::INFO,
-    HistoryPrefix::INFO,
-    SessionOrder::INFO,
-    EphemeralLifetime::INFO,
-    WatchOrder::INFO,
-    SequentialConsistency::INFO,
-    LeaderEstablished::INFO,
-    REQUESTS_ANSWERED,
-    ServersRejoin::INFO,
-    OPERATIONS_SUCCEED,
-    SessionsEnd::INFO,
-    ServersAnswer::INFO,
+/// The invariants, in the order in which users see them.
+const TABLE: &[Row<ZabNode>] = &[
+    Row::of_facts::<ElectionSafety>(),
+    with_dirty_snapshots::<LeaderCompleteness>(),
+    with_dirty_snapshots::<StateMachineSafety>(),
+    with_dirty_snapshots::<Durability>(),
+    Row::of_facts::<Integrity>(),
+    Row::of_facts::<PrimaryOrder>(),
+    Row::of_facts::<PrimaryIntegrity>(),
+    Row::new(EpochOrder::INFO, each_fact::<_, Discovery>),
+    with_dirty_snapshots::<HistoryPrefix>(),
+    Row::of::<MovingSessions>(SessionOrder::INFO),
+    Row::of::<SessionLifetime>(EphemeralLifetime::INFO),
+    Row::of::<RequestedWatches>(WatchOrder::INFO),
+    Row::of::<SequentialConsistency>(SequentialConsistency::INFO),
+    Row::of::<LeaderEstablished>(LeaderEstablished::INFO),
+    Row::new(REQUESTS_ANSWERED, || conditional::<_, Clients>(boxed::<_, RequestsAnswered<_>>())),
+    Row::of::<ServersRejoin>(ServersRejoin::INFO),
+    Row::new(OPERATIONS_SUCCEED, || conditional::<_, Clients>(boxed::<_, OperationsSucceed<_>>())),
+    Row::of::<SessionsEnd>(SessionsEnd::INFO),
+    Row::of::<ServersAnswer>(ServersAnswer::INFO),
 ];
+
+/// The row of an invariant that a snapshot with uncommitted transactions is known to violate.
+const fn with_dirty_snapshots<I: Affected>() -> Row<ZabNode> {
+    Row::of::<WithDirtySnapshots<I>>(I::INFO)
+}
+
+/// The descriptions of all invariants.
+pub(super) const INFO: &[InvariantInfo] = descriptions!(TABLE);
 
 /// Creates all invariants for a run.
 pub(super) fn all() -> Vec<Box<dyn Invariant<ZabNode>>> {
-    vec![
-        each_fact::<_, ElectionSafety>(),
-        Box::<WithDirtySnapshots<LeaderCompleteness>>::default(),
-        Box::<WithDirtySnapshots<StateMachineSafety>>::default(),
-        Box::<WithDirtySnapshots<Durability>>::default(),
-        each_fact::<_, Integrity>(),
-        each_fact::<_, PrimaryOrder>(),
-        each_fact::<_, PrimaryIntegrity>(),
-        each_fact::<_, Discovery>(),
-        Box::<WithDirtySnapshots<HistoryPrefix>>::default(),
-        Box::<MovingSessions>::default(),
-        Box::<SessionLifetime>::default(),
-        Box::<RequestedWatches>::default(),
-        Box::<SequentialConsistency>::default(),
-        Box::<LeaderEstablished>::default(),
-        conditional::<_, Clients>(Box::<RequestsAnswered<_>>::default()),
-        Box::<ServersRejoin>::default(),
-        conditional::<_, Clients>(Box::<OperationsSucceed<_>>::default()),
-        Box::<SessionsEnd>::default(),
-        Box::<ServersAnswer>::default(),
-    ]
+    create_all(&[TABLE])
 }

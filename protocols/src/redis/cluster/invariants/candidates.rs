@@ -5,9 +5,9 @@ use sim_engine::{
     NodeId, Reads, Released, VecMap, Violation,
 };
 
-use super::evidence::header;
-use super::{Findings, Step, member, violation};
+use super::{Findings, violation};
 use crate::kit::safety;
+use crate::redis::cluster::evidence::{Step, header, member};
 use crate::redis::cluster::facts::ClusterFact::{ElectionScheduled, ElectionStarted};
 use crate::redis::cluster::known_limits;
 use crate::redis::cluster::node::count;

@@ -2,9 +2,9 @@
 
 use sim_engine::{Delivery, Effect, Invariant, InvariantInfo, Reads, Violation};
 
-use super::evidence::{NodeSet, files, header};
-use super::{Step, violation};
+use super::violation;
 use crate::kit::safety;
+use crate::redis::cluster::evidence::{NodeSet, Step, files, header};
 use crate::redis::cluster::facts::ClusterFact::{BecameReplicaOf, EpochCollision};
 use crate::redis::facts::Fact::{Cluster, Process};
 use crate::redis::invariants::slot;

@@ -1,26 +1,27 @@
-//! The views of all nodes at the end of a recovery.
+//! Checks that the nodes agree about each other at the end of a recovery.
+//!
+//! The *view* of a node is its table of all nodes and slots. `known_limits/stale_views.rs`
+//! recognizes the wrong views that gossip is known not to correct.
 
 use std::collections::BTreeMap;
 
 use sim_engine::{
-    Delivery, Duration, Instant, Invariant, InvariantInfo, Moment, NodeId, Reads, Recovery,
-    Violation,
+    Delivery, Duration, Instant, Invariant, InvariantInfo, NodeId, Reads, Recovery, Violation,
 };
 
-use super::clocks::Clocks;
+use super::Findings;
 use super::deletions::Deletions;
-use super::evidence::{NodeSet, files, packet};
-use super::handovers::Handovers;
-use super::recovery::{Times, instability, suspension, views};
-use super::settling::{BorrowedEpochs, Condition};
-use super::strangers::{Strangers, reaches, subcommand};
-use super::{Findings, Step};
+use super::recovery::{Times, instability, suspension};
+use super::settling::Condition;
+use super::strangers::{Strangers, reaches};
 use crate::kit::{RecoveryInvariant, RecoveryWatch, liveness};
 use crate::redis::admin::Admin;
+use crate::redis::cluster::evidence::{Step, views};
 use crate::redis::cluster::known_limits;
-use crate::redis::cluster::node::{Member, count};
-use crate::redis::invariants::slot;
-use crate::redis::message::Message;
+use crate::redis::cluster::known_limits::borrowed_epochs::BorrowedEpochs;
+use crate::redis::cluster::known_limits::clocks::Clocks;
+use crate::redis::cluster::known_limits::stale_views::{Observation, StaleViews};
+use crate::redis::cluster::node::count;
 use crate::redis::state::cluster::{SLOTS, Slots};
 use crate::redis::{RedisConfig, RedisNode};
 
@@ -43,95 +44,61 @@ pub(super) const FAILURE_DETECTED: InvariantInfo = liveness(
     "while a majority of the masters is connected, a crashed master is marked FAIL",
 );
 
+/// Compares what each node says about itself with what the other nodes say about it.
 #[derive(Debug, Default)]
 pub(super) struct ViewsConverge {
-    /// The claims of each master, with the nodes at which each was its last since their start.
-    claims: Vec<Vec<(Slots, NodeSet)>>,
-    /// The epochs in which each node has asked for votes.
-    elections: Vec<Vec<u32>>,
-    /// The first `nodes.conf` of each node that has its present configuration epoch.
-    first_files: Vec<Epochs>,
     deletions: Deletions,
-    handovers: Handovers,
-}
-
-#[derive(Clone, Copy, Debug, Default)]
-struct Epochs {
-    config: u32,
-    current: u32,
+    stale_views: StaleViews,
 }
 
 impl ViewsConverge {
-    /// The known limit that explains why an observer keeps slots with their former owner.
-    fn limit_of_kept(
+    /// Returns a violation for each way in which an observer is wrong about a subject's slots.
+    fn wrong_slots(
         &self,
-        kept: &[u16],
-        (observer, view): (NodeId, &Member),
-        former_owner: &Member,
+        pair: Observation<'_>,
+        own_slots: &Slots,
         recovery: &Recovery<'_, RedisNode>,
-    ) -> Option<&'static str> {
-        let is_imported = |slot: &u16| view.conf().is_importing(*slot);
-        let is_abandoned = |slot: &u16| self.handovers.is_abandoned(*slot, recovery);
-        let is_missed = |slot: &u16| {
-            let owner = former_owner.conf().map.owner(*slot);
-            owner.is_some_and(|owner| self.has_missed(observer, owner, *slot, recovery))
-        };
+        epochs: &BorrowedEpochs,
+    ) -> Vec<Violation> {
+        let mut limits = Vec::new();
 
-        if !kept.iter().all(|slot| is_imported(slot) || is_missed(slot) || is_abandoned(slot)) {
-            None
-        } else if kept.iter().all(is_imported) {
-            Some(known_limits::IMPORTING.reason)
-        } else if kept.iter().any(is_abandoned) {
-            Some(known_limits::ABANDONED.reason)
-        } else {
-            Some(known_limits::UNANNOUNCED.reason)
+        // The observer must not give the subject more slots than it claims, except for those that
+        // an administrator has deleted.
+        let surplus = pair.view.map.slots(pair.subject).without(own_slots);
+        let slots = surplus.ranges().flatten();
+        let kept: Vec<u16> =
+            slots.filter(|slot| !self.deletions.contains(*slot, recovery)).collect();
+        if !kept.is_empty() {
+            limits.push(self.stale_views.limit_of_kept_slots(&kept, pair, recovery));
         }
-    }
 
-    /// Returns `true` if a node is down with the slot on its disk, and that claim has not reached
-    /// the observer. No other node passes it on: `UPDATE` only corrects the claim of a sender.
-    fn has_missed(
-        &self,
-        observer: NodeId,
-        owner: NodeId,
-        slot: u16,
-        recovery: &Recovery<'_, RedisNode>,
-    ) -> bool {
-        let is_on_disk = recovery.durable(owner).nodes.map.owner(slot) == Some(owner);
-        let mut claims = self.claims.get(owner.index()).into_iter().flatten();
-        let has_arrived =
-            claims.any(|(slots, receivers)| slots.contains(slot) && receivers.contains(observer));
-        !recovery.is_up(owner) && is_on_disk && !has_arrived
-    }
+        // Nor may it give any of the subject's slots to another node, or to none.
+        for (range, owner) in own_slots.ranges().flat_map(|range| pair.view.map.parts(range)) {
+            if owner != Some(pair.subject) {
+                let stale = &self.stale_views;
+                limits.push(stale.limit_of_ignored_claim(range, owner, pair, epochs, recovery));
+            }
+        }
 
-    /// Returns `true` if a master has its epoch from votes, and has taken it when it knew the
-    /// later epoch of a node that is down with the slot on its disk. Only a packet of that node
-    /// would correct it.
-    fn has_won_late(
-        &self,
-        master: NodeId,
-        owner: NodeId,
-        slot: u16,
-        recovery: &Recovery<'_, RedisNode>,
-    ) -> bool {
-        let file = &recovery.durable(master).nodes;
-        let own = file.config_epoch(master);
-        let later = file.config_epoch(owner);
-        let elections = self.elections.get(master.index());
-        let at_win = self.first_files.get(master.index());
-        own < later
-            && at_win.is_some_and(|epochs| later <= epochs.current)
-            && is_lost_rival(owner, slot, later, recovery)
-            && elections.is_some_and(|epochs| epochs.contains(&own))
+        let limits = limits.into_iter();
+        limits
+            .map(|exemption| Violation { exemption, ..wrong_view("slots", pair, recovery) })
+            .collect()
     }
 }
 
-/// Returns `true` if a node is down, and its disk has a claim to the slot in this epoch.
-fn is_lost_rival(rival: NodeId, slot: u16, epoch: u32, recovery: &Recovery<'_, RedisNode>) -> bool {
-    let file = &recovery.durable(rival).nodes;
-    !recovery.is_up(rival)
-        && file.map.owner(slot) == Some(rival)
-        && file.config_epoch(rival) == epoch
+/// Returns `true` if an observer gives a subject exactly its own slots. This runs for every pair of
+/// nodes, so it avoids building a second set of slots.
+fn has_same_slots(pair: Observation<'_>, own_slots: &Slots) -> bool {
+    let mut parts = own_slots.ranges().flat_map(|range| pair.view.map.parts(range));
+    parts.all(|(_, owner)| owner == Some(pair.subject))
+        && pair.view.slot_count(pair.subject) == pair.own_view.slot_count(pair.subject)
+}
+
+/// Returns the violation for an observer that is wrong about the role or the slots of a subject.
+fn wrong_view(what: &str, pair: Observation<'_>, recovery: &Recovery<'_, RedisNode>) -> Violation {
+    let [observer, subject] = [pair.observer, pair.subject].map(|id| recovery.node_list().name(id));
+    Violation::new(format!("{observer} has a wrong view of the {what} of {subject}"), [])
 }
 
 impl Condition for ViewsConverge {
@@ -146,52 +113,17 @@ impl Condition for ViewsConverge {
     }
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
-        self.handovers.delivered(delivery);
-        if let Message::AuthRequest(request) = delivery.message {
-            slot(&mut self.elections, delivery.from).push(request.current_epoch);
-        }
-        let Some(packet) = packet(delivery.message) else { return };
-        // A replica only repeats the claim of its master, and no node adopts that.
-        if !packet.header.is_master {
-            return;
-        }
-        let claimed = &packet.header.claim.slots;
-        let claims = slot(&mut self.claims, delivery.from);
-        if claims.iter().all(|(slots, _)| slots != claimed) {
-            claims.push((claimed.clone(), NodeSet::default()));
-        }
-        for (slots, receivers) in claims {
-            if *slots == *claimed {
-                receivers.insert(delivery.to);
-            } else {
-                receivers.remove(delivery.to);
-            }
-        }
+        self.stale_views.delivered(delivery);
     }
 
     fn commanded(&mut self, node: NodeId, command: &Admin) {
         self.deletions.commanded(node, command);
-        if let Some(command) = subcommand(command) {
-            self.handovers.commanded(node, command);
-        }
+        self.stale_views.commanded(node, command);
     }
 
     fn look(&mut self, look: &Step<'_>) {
         self.deletions.look(look);
-        self.handovers.look(look);
-        for file in files(look) {
-            let first = slot(&mut self.first_files, look.node);
-            let config = file.config_epoch(look.node);
-            if first.config != config {
-                *first = Epochs { config, current: file.current_epoch };
-            }
-        }
-        // A node can crash before it has saved a claim.
-        if look.moment == Moment::Crash {
-            for (_, receivers) in self.claims.iter_mut().flatten() {
-                receivers.remove(look.node);
-            }
-        }
+        self.stale_views.look(look);
     }
 
     fn check_tables(
@@ -207,71 +139,33 @@ impl Condition for ViewsConverge {
         epochs: &BorrowedEpochs,
     ) -> Result<u64, Violation> {
         let views = views(recovery);
-        let name = |id: &NodeId| recovery.node_list().name(*id);
         let mut findings = Findings::default();
-        for (id, node) in views.iter() {
-            let slots = node.conf().map.slots(*id);
+
+        for (&subject, node) in views.iter() {
+            let own_view = node.conf();
+            let slots = own_view.map.slots(subject);
             if !node.is_master() && slots.len() > 0 {
-                let why = format!("{} is a replica, but owns slots {slots}", name(id));
+                let name = recovery.node_list().name(subject);
+                let why = format!("{name} is a replica, but owns slots {slots}");
                 return Err(Violation::new(why, []));
             }
-            for (other, view) in views.iter().filter(|(other, _)| node.conf().knows(**other)) {
-                let conf = view.conf();
-                let wrong = |what| {
-                    let why =
-                        format!("{} has a wrong view of the {what} of {}", name(other), name(id));
-                    Violation::new(why, [])
-                };
-                if !conf.knows(*id) || conf.master(*id) != node.master() {
-                    return Err(wrong("role"));
+
+            for (&observer, peer) in views.iter().filter(|(id, _)| own_view.knows(**id)) {
+                let pair = Observation { observer, view: peer.conf(), subject, own_view };
+                if !pair.view.knows(subject) || pair.view.master(subject) != node.master() {
+                    return Err(wrong_view("role", pair, recovery));
                 }
-                let parts = || slots.ranges().flat_map(|range| conf.map.parts(range));
-                let agreed = parts().filter(|(_, owner)| *owner == Some(*id));
-                if conf.slot_count(*id) > agreed.map(|(part, _)| part.len()).sum() {
-                    let surplus = conf.map.slots(*id).without(&slots);
-                    let is_judged = |slot: &u16| !self.deletions.contains(*slot, recovery);
-                    let kept: Vec<u16> = surplus.ranges().flatten().filter(is_judged).collect();
-                    if !kept.is_empty() {
-                        let exemption = self.limit_of_kept(&kept, (*other, view), node, recovery);
-                        findings.extend([Violation { exemption, ..wrong("slots") }]);
-                    }
-                }
-                for (mut part, owner) in parts().filter(|(_, owner)| *owner != Some(*id)) {
-                    let epoch = node.conf().config_epoch(*id);
-                    let is_unresolved = owner.is_some_and(|owner| {
-                        part.clone().all(|slot| is_lost_rival(owner, slot, epoch, recovery))
-                    });
-                    let is_late = owner.is_some_and(|owner| {
-                        part.clone().all(|slot| self.has_won_late(*id, owner, slot, recovery))
-                    });
-                    if is_late {
-                        findings.extend([
-                            wrong("slots").exempt_if(true, known_limits::LATE_WIN.reason)
-                        ]);
-                        continue;
-                    }
-                    if part.all(|slot| conf.is_importing(slot)) {
-                        findings.extend([
-                            wrong("slots").exempt_if(true, known_limits::IMPORTING.reason)
-                        ]);
-                        continue;
-                    }
-                    let is_misled = owner.is_some_and(|owner| {
-                        epochs.misleads(conf, owner, recovery) && conf.config_epoch(owner) >= epoch
-                    });
-                    let limit = if is_misled {
-                        known_limits::BORROWED_EPOCH.reason
-                    } else {
-                        known_limits::UNRESOLVED.reason
-                    };
-                    findings.extend([wrong("slots").exempt_if(is_misled || is_unresolved, limit)]);
+                if !has_same_slots(pair, &slots) {
+                    findings.extend(self.wrong_slots(pair, &slots, recovery, epochs));
                 }
             }
         }
+
         findings.result().map(|()| u64::from(views.len() > 1))
     }
 }
 
+/// Checks that masters have resolved all collisions of their configuration epochs.
 #[derive(Debug, Default)]
 pub(super) struct EpochsDiffer;
 
@@ -304,6 +198,7 @@ impl RecoveryInvariant<RedisNode> for EpochsDiffer {
     }
 }
 
+/// Checks that the nodes agree that a crashed master has failed.
 #[derive(Debug, Default)]
 pub(super) struct FailureDetected {
     watch: RecoveryWatch,
@@ -361,29 +256,39 @@ impl Invariant<RedisNode> for FailureDetected {
 }
 
 impl FailureDetected {
+    /// Checks that every node has marked each crashed owner of slots FAIL. Returns 1 if any node
+    /// had to mark one, and 0 otherwise.
     fn check(&self, recovery: &Recovery<'_, RedisNode>) -> Result<u64, Violation> {
         let views = views(recovery);
         let masters = count(views.values().filter(|node| node.is_master()));
-        let mut applies = false;
-        for (id, node) in views.iter().filter(|(_, node)| masters >= node.conf().majority().max(2))
-        {
-            applies |= !node.fail.is_empty();
+        let mut has_marked_any = false;
+
+        for (&id, node) in views.iter() {
+            // A single master never gets the report from another master that FAIL needs.
+            let needed = node.conf().majority().max(2);
+            if masters < needed {
+                continue;
+            }
+            has_marked_any |= !node.fail.is_empty();
+
             let mut owners = node.conf().map.parts(0..SLOTS).filter_map(|(_, owner)| owner);
-            if let Some(owner) =
-                owners.find(|it| !recovery.is_up(*it) && !node.fail.contains_key(it))
-            {
-                let need = Times::of(recovery).gossip();
-                let late = views.iter().filter(|(other, view)| {
-                    view.is_master() && self.clocks.is_set_back(**other, need, recovery)
-                });
-                let are_too_few = masters - count(late) < node.conf().majority().max(2);
-                let [node, owner] = [*id, owner].map(|id| recovery.node_list().name(id));
-                let why = format!("{node} has not marked {owner} FAIL");
-                return Err(
-                    Violation::new(why, []).exempt_if(are_too_few, known_limits::LATE_PINGS.reason)
-                );
+            let unmarked = owners.find(|id| !recovery.is_up(*id) && !node.fail.contains_key(id));
+            if let Some(owner) = unmarked {
+                let [node, owner] = [id, owner].map(|id| recovery.node_list().name(id));
+                let violation = Violation::new(format!("{node} has not marked {owner} FAIL"), []);
+
+                let are_too_few = masters - self.masters_with_late_pings(recovery) < needed;
+                return Err(violation.exempt_if(are_too_few, known_limits::LATE_PINGS.reason));
             }
         }
-        Ok(u64::from(applies))
+        Ok(u64::from(has_marked_any))
+    }
+
+    /// Returns how many masters can miss a failure because their clocks have jumped back.
+    fn masters_with_late_pings(&self, recovery: &Recovery<'_, RedisNode>) -> u32 {
+        let gossip_time = Times::of(recovery).gossip();
+        count(views(recovery).iter().filter(|(id, node)| {
+            node.is_master() && self.clocks.is_set_back(**id, gossip_time, recovery)
+        }))
     }
 }

@@ -6,10 +6,9 @@
 
 use sim_engine::{NodeId, Recovery};
 
-use super::Step;
-use super::strangers::{subcommand, table};
 use crate::redis::RedisNode;
 use crate::redis::admin::Admin;
+use crate::redis::cluster::evidence::{Step, subcommand, table};
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::facts::Fact;
 use crate::redis::state::Reply;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use sim_engine::{Key, NodeId};
 
 use super::earlier::Before;
-use super::{Step, member};
+use crate::redis::cluster::evidence::{Step, member};
 use crate::redis::cluster::node::{Member, Prefix, count};
 use crate::redis::invariants::own_config;
 use crate::redis::state::cluster::{

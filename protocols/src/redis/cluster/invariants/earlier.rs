@@ -2,7 +2,7 @@
 
 use sim_engine::{Moment, Reads};
 
-use super::{Step, member};
+use crate::redis::cluster::evidence::{Step, member};
 use crate::redis::invariants::slot;
 use crate::redis::state::cluster::NodesConf;
 

@@ -8,9 +8,9 @@ use sim_engine::{
     Reads, VecMap, Violation,
 };
 
-use super::evidence::files;
-use super::{Findings, Step, violation};
+use super::{Findings, violation};
 use crate::kit::safety;
+use crate::redis::cluster::evidence::{Step, files};
 use crate::redis::cluster::facts::BUMP;
 use crate::redis::cluster::facts::ClusterFact::{
     ConfigEpoch, ElectionWon, EpochCollision, ImportClosed, Takeover,

@@ -7,9 +7,9 @@ use sim_engine::{
     Reads, VecMap, Violation,
 };
 
-use super::evidence::{NodeSet, Output, files, packet};
-use super::{Step, violation};
+use super::violation;
 use crate::kit::safety;
+use crate::redis::cluster::evidence::{NodeSet, Output, Step, files, member, packet};
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::node::count;
 use crate::redis::invariants::{own_config, slot};
@@ -118,7 +118,7 @@ impl Receiver {
 
 /// A node that was blocked has read reports later than they arrived.
 fn was_blocked(look: &Step<'_>, within: Duration) -> bool {
-    let last = super::member(look.memory(look.node)).and_then(|node| node.server.last_delay());
+    let last = member(look.memory(look.node)).and_then(|node| node.server.last_delay());
     last.is_some_and(|at| look.machine(look.node).monotonic.since(at) <= within)
 }
 

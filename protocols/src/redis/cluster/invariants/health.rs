@@ -5,8 +5,9 @@ use sim_engine::{
 };
 
 use super::silence::Silence;
-use super::{Step, member, violation};
+use super::violation;
 use crate::kit::safety;
+use crate::redis::cluster::evidence::{Step, member};
 use crate::redis::cluster::facts::{ClusterFact, FAILURES};
 use crate::redis::cluster::node::{Health, count};
 use crate::redis::facts::Fact;

@@ -6,9 +6,9 @@
 
 use sim_engine::{Delivery, EventId, Moment, NodeId, Reads, Violation};
 
-use super::evidence::{Output, header};
-use super::{Step, member, violation};
+use super::violation;
 use crate::redis::RedisNode;
+use crate::redis::cluster::evidence::{Output, Step, header, member};
 use crate::redis::cluster::facts::ClusterFact::{self, ElectionScheduled};
 use crate::redis::cluster::node::Member;
 use crate::redis::facts::Fact;

@@ -1,7 +1,8 @@
 //! The invariants of a cluster.
 //!
-//! `all` lists them. A bug can falsify the tables of a node, so `evidence` collects what the
-//! invariants observe in their place. In the order of reading:
+//! `TABLE` lists them. A bug can falsify the tables of a node, so the `evidence` module collects
+//! what the invariants observe in their place, and `known_limits` recognizes the violations that
+//! Redis has, too. Read the invariants in this order:
 //!
 //! 1. The detection of a failure: `failures`, `health`.
 //! 2. The failover: `candidates`, `votes`, `elections`, `manual`.
@@ -12,21 +13,14 @@
 
 mod candidates;
 mod causes;
-mod clocks;
 mod convergence;
-mod cycles;
 mod deletions;
 mod duties;
 mod earlier;
 mod elections;
-mod evidence;
 mod failures;
-mod handovers;
 mod health;
-mod imports;
-mod interruptions;
 mod keys;
-mod links;
 mod manual;
 mod recovery;
 mod redirects;
@@ -34,7 +28,6 @@ mod rejoin;
 mod replacement;
 mod replies;
 mod resharding;
-mod reused_votes;
 mod service;
 mod settling;
 mod silence;
@@ -45,7 +38,7 @@ mod votes;
 pub(super) use recovery::recovery_time;
 pub(in crate::redis) use service::{may_fail, settling_time};
 
-use sim_engine::{EventId, Invariant, InvariantInfo, Look, Violation};
+use sim_engine::{EventId, Invariant, InvariantInfo, Violation};
 
 use self::candidates::CandidateRules;
 use self::causes::ChangesHaveCauses;
@@ -62,74 +55,52 @@ use self::service::ServedSlots;
 use self::settling::Settled;
 use self::tables::TablesFollowMessages;
 use self::votes::{VoteRules, VoteUniqueness};
-use super::node::Member;
+use super::evidence::Step;
+use crate::invariant_table::{Row, create_all, descriptions};
 use crate::kit::{
     OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered, conditional,
     each_recovery,
 };
+use crate::redis::RedisNode;
 use crate::redis::invariants::{ACKNOWLEDGED_WRITES, AcknowledgedWrites};
-use crate::redis::{Instance, RedisNode};
 
-/// The descriptions.
-pub const INFO: &[InvariantInfo] = &[
-    VoteUniqueness::INFO,
-    OneOwnerPerEpoch::INFO,
-    WinnerHasMajority::INFO,
-    VoteRules::INFO,
-    CandidateRules::INFO,
-    FailNeedsMajority::INFO,
-    FailIsBroadcast::INFO,
-    ClusterState::INFO,
-    KeysAtOwner::INFO,
-    ReshardingKeepsKeys::INFO,
-    AskKeepsMap::INFO,
-    OneKeyNeedsNoRetry::INFO,
-    ChangesHaveCauses::INFO,
-    TablesFollowMessages::INFO,
-    RepliesFollowTables::INFO,
-    ACKNOWLEDGED_WRITES,
-    convergence::VIEWS_CONVERGE,
-    convergence::EPOCHS_DIFFER,
-    convergence::FAILURE_DETECTED,
-    rejoin::MEMBERS_REJOIN,
-    REQUESTS_ANSWERED,
-    OPERATIONS_SUCCEED,
-    replacement::MASTER_REPLACED,
+/// The invariants, in the order in which users see them.
+const TABLE: &[Row<RedisNode>] = &[
+    Row::of::<VoteUniqueness>(VoteUniqueness::INFO),
+    Row::of::<OneOwnerPerEpoch>(OneOwnerPerEpoch::INFO),
+    Row::of::<WinnerHasMajority>(WinnerHasMajority::INFO),
+    Row::of::<VoteRules>(VoteRules::INFO),
+    Row::of::<CandidateRules>(CandidateRules::INFO),
+    Row::of::<FailNeedsMajority>(FailNeedsMajority::INFO),
+    Row::of::<FailIsBroadcast>(FailIsBroadcast::INFO),
+    Row::of::<ClusterState>(ClusterState::INFO),
+    Row::of::<KeysAtOwner>(KeysAtOwner::INFO),
+    Row::of::<ReshardingKeepsKeys>(ReshardingKeepsKeys::INFO),
+    Row::of::<AskKeepsMap>(AskKeepsMap::INFO),
+    Row::of::<OneKeyNeedsNoRetry>(OneKeyNeedsNoRetry::INFO),
+    Row::of::<ChangesHaveCauses>(ChangesHaveCauses::INFO),
+    Row::of::<TablesFollowMessages>(TablesFollowMessages::INFO),
+    Row::of::<RepliesFollowTables>(RepliesFollowTables::INFO),
+    Row::of::<AcknowledgedWrites>(ACKNOWLEDGED_WRITES),
+    Row::of::<Settled<ViewsConverge>>(convergence::VIEWS_CONVERGE),
+    Row::new(convergence::EPOCHS_DIFFER, each_recovery::<_, EpochsDiffer>),
+    Row::of::<FailureDetected>(convergence::FAILURE_DETECTED),
+    Row::of::<Settled<MembersRejoin>>(rejoin::MEMBERS_REJOIN),
+    Row::new(REQUESTS_ANSWERED, || {
+        conditional::<_, ServedSlots>(Box::new(RequestsAnswered::default()))
+    }),
+    Row::new(OPERATIONS_SUCCEED, || {
+        conditional::<_, ServedSlots>(Box::new(OperationsSucceed::default()))
+    }),
+    Row::of::<replacement::MasterReplaced>(replacement::MASTER_REPLACED),
 ];
+
+/// The descriptions of all invariants.
+pub const INFO: &[InvariantInfo] = descriptions!(TABLE);
 
 /// Creates the invariants for a run.
 pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
-    vec![
-        Box::new(VoteUniqueness::default()),
-        Box::new(OneOwnerPerEpoch::default()),
-        Box::new(WinnerHasMajority::default()),
-        Box::new(VoteRules::default()),
-        Box::new(CandidateRules::default()),
-        Box::new(FailNeedsMajority::default()),
-        Box::new(FailIsBroadcast::default()),
-        Box::new(ClusterState::default()),
-        Box::new(KeysAtOwner::default()),
-        Box::new(ReshardingKeepsKeys::default()),
-        Box::new(AskKeepsMap::default()),
-        Box::new(OneKeyNeedsNoRetry::default()),
-        Box::new(ChangesHaveCauses::default()),
-        Box::new(TablesFollowMessages::default()),
-        Box::new(RepliesFollowTables::default()),
-        Box::new(AcknowledgedWrites::default()),
-        Box::new(Settled::<ViewsConverge>::default()),
-        each_recovery::<_, EpochsDiffer>(),
-        Box::new(FailureDetected::default()),
-        Box::new(Settled::<MembersRejoin>::default()),
-        conditional::<_, ServedSlots>(Box::new(RequestsAnswered::default())),
-        conditional::<_, ServedSlots>(Box::new(OperationsSucceed::default())),
-        Box::new(replacement::MasterReplaced::default()),
-    ]
-}
-
-type Step<'a> = Look<'a, RedisNode>;
-
-fn member(node: Option<&RedisNode>) -> Option<&Member> {
-    if let Instance::Member(member) = node?.server()? { Some(member) } else { None }
+    create_all(&[TABLE])
 }
 
 /// A violation by the node of this step.

@@ -1,11 +1,9 @@
 //! The time that a cluster needs after its faults, and the conditions for progress.
 
-use sim_engine::{DiskSpec, Duration, Link, NodeId, Recovery, VecMap};
+use sim_engine::{DiskSpec, Duration, Link, NodeId, Recovery};
 
-use super::member;
 use super::strangers::joins;
 use crate::kit::{connection_fault, node_fault, too_slow};
-use crate::redis::cluster::node::Member;
 use crate::redis::invariants::{CRON, SNAPSHOT_MIN, server_fault};
 use crate::redis::own_config::Extremes;
 use crate::redis::roles::servers;
@@ -108,11 +106,6 @@ pub(in crate::redis::cluster) fn recovery_time(
         need = need + Duration::nanos(need.as_nanos() / 3);
     }
     extremes.flapping().map_or(Ok(need), Err)
-}
-
-/// The nodes that run.
-pub(super) fn views<'a>(recovery: &Recovery<'a, RedisNode>) -> VecMap<NodeId, &'a Member> {
-    recovery.node_list().ids().filter_map(|id| Some((id, member(recovery.memory(id))?))).collect()
 }
 
 /// Returns why gossip need not reach all nodes that know each other.

@@ -2,8 +2,9 @@
 
 use sim_engine::{End, Ending, Invariant, InvariantInfo, Reads, Violation};
 
-use super::{Step, violation};
+use super::violation;
 use crate::kit::safety;
+use crate::redis::cluster::evidence::Step;
 use crate::redis::cluster::facts::{ClusterFact, REDIRECTS};
 use crate::redis::cluster::node::{CROSS_SLOT, TRY_AGAIN};
 use crate::redis::facts::Fact;

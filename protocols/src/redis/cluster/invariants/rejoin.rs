@@ -4,15 +4,17 @@ use std::iter::successors;
 
 use sim_engine::{Delivery, Duration, Instant, InvariantInfo, NodeId, Recovery, Violation};
 
-use super::clocks::Clocks;
-use super::cycles::Cycles;
-use super::links::DeadLinks;
-use super::recovery::{Times, instability, views};
-use super::settling::{BorrowedEpochs, Condition};
-use super::{Findings, Step, member};
+use super::Findings;
+use super::recovery::{Times, instability};
+use super::settling::Condition;
 use crate::kit::{liveness, too_slow};
 use crate::redis::admin::Admin;
+use crate::redis::cluster::evidence::{Step, member, views};
 use crate::redis::cluster::known_limits;
+use crate::redis::cluster::known_limits::borrowed_epochs::BorrowedEpochs;
+use crate::redis::cluster::known_limits::clocks::Clocks;
+use crate::redis::cluster::known_limits::cycles::Cycles;
+use crate::redis::cluster::known_limits::links::DeadLinks;
 use crate::redis::cluster::node::{Member, count};
 use crate::redis::invariants::{slot, snapshot_time};
 use crate::redis::message::Message;

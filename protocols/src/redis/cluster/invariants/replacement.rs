@@ -5,8 +5,7 @@ use sim_engine::{
     Violation,
 };
 
-use super::Step;
-use super::recovery::{Times, instability, views};
+use super::recovery::{Times, instability};
 use super::strangers::Strangers;
 use crate::kit::{RecoveryWatch, liveness, too_slow};
 use crate::redis::admin::Admin;
@@ -23,6 +22,7 @@ pub(super) const MASTER_REPLACED: InvariantInfo = liveness(
     "after a recovery, the only replica of a master that stays down takes over, if its data is \
      recent enough and a majority of the masters runs",
 );
+use crate::redis::cluster::evidence::{Step, views};
 use crate::redis::roles::servers;
 
 /// The random delay of an election, and the ticks before and after it.

@@ -6,12 +6,12 @@ use sim_engine::{
 
 use super::duties::{Case, Duty};
 use super::earlier::Earlier;
-use super::evidence::Output;
 use super::manual::ManualFailovers;
-use super::{Step, member, violation};
+use super::violation;
 use crate::kit::safety;
 use crate::redis::RedisNode;
 use crate::redis::admin::Admin;
+use crate::redis::cluster::evidence::{Output, Step, member};
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::invariants::slot;
 use crate::redis::message::Message;

@@ -6,17 +6,18 @@ use sim_engine::{
     Delivery, Instant, Invariant, InvariantInfo, Key, Moment, NodeId, VecMap, Violation,
 };
 
-use super::evidence::{files, packet};
-use super::imports::Imports;
-use super::interruptions::Interruptions;
-use super::reused_votes::ReusedVotes;
-use super::strangers::subcommand;
-use super::{Findings, Step, member, violation};
+use super::{Findings, violation};
 use crate::kit::safety;
 use crate::redis::RedisNode;
 use crate::redis::admin::Admin;
+use crate::redis::cluster::evidence::{Step, files, member, packet, subcommand};
 use crate::redis::cluster::facts::ClusterFact;
-use crate::redis::cluster::known_limits;
+use crate::redis::cluster::known_limits::imports::Imports;
+use crate::redis::cluster::known_limits::interruptions::Interruptions;
+use crate::redis::cluster::known_limits::reused_votes::ReusedVotes;
+use crate::redis::cluster::known_limits::{
+    FORGOTTEN_IMPORT, LOST_MIGRATION, OLD_SNAPSHOT, REVERTED, VOTES_KEPT,
+};
 use crate::redis::facts::Fact;
 use crate::redis::invariants::slot;
 use crate::redis::message::Message;
@@ -131,6 +132,8 @@ impl ReshardingKeepsKeys {
         })
     }
 
+    /// Checks the `items` that the node of this step had before `owner` claimed their slots, given
+    /// the `keys` that it has now.
     fn check(
         &mut self,
         owner: NodeId,
@@ -138,57 +141,59 @@ impl ReshardingKeepsKeys {
         keys: &Keyspace,
         look: &Step<'_>,
     ) -> Findings {
-        let mut never_moved = Vec::new();
-        let mut rewritten = Vec::new();
+        // The slot of each lost key, with the known limit that explains the loss.
+        let mut lost = Vec::new();
         for (key, item) in items.iter().filter(|(key, _)| keys.get(*key).is_none()) {
             self.exercised += 1;
-            match self.move_of(look.node, *key) {
-                Some(moved) if moved.item == *item || moved.old_copy == Some(*item) => {}
-                Some(Moved { old_copy: Some(_), .. }) => rewritten.push(slot_of(*key)),
-                _ => never_moved.push(slot_of(*key)),
-            }
+            let limit = match self.move_of(look.node, *key) {
+                Some(moved) if moved.item == *item || moved.old_copy == Some(*item) => continue,
+                Some(Moved { old_copy: Some(_), .. }) => Some(OLD_SNAPSHOT.reason),
+                _ => self.limit_of_unmoved_key(slot_of(*key), owner, look),
+            };
+            lost.push((slot_of(*key), limit));
         }
-        let (reverted, never_moved): (Vec<u16>, Vec<u16>) =
-            never_moved.into_iter().partition(|slot| self.is_reverted(look.node, owner, *slot));
-        // A failover excuses no tool that assigns the slot before its source is empty.
-        let (interrupted, never_moved): (_, Vec<u16>) = never_moved.into_iter().partition(|slot| {
-            self.emptied.contains(slot) && self.interruptions.contains(*slot, look.node, owner)
-        });
-        let (forgotten, never_moved): (_, Vec<u16>) = never_moved.into_iter().partition(|slot| {
-            self.emptied.contains(slot) && self.imports.has_forgotten(look.node, *slot)
-        });
+
+        // Each cause gets a violation of its own, starting with the losses that are bugs.
+        let limits = [REVERTED, OLD_SNAPSHOT, LOST_MIGRATION, FORGOTTEN_IMPORT, VOTES_KEPT];
+        let mut findings = Findings::default();
+        for exemption in [None].into_iter().chain(limits.map(|limit| Some(limit.reason))) {
+            let slots = lost.iter().filter(|(_, limit)| *limit == exemption).map(|(slot, _)| *slot);
+            findings
+                .extend(loss(slots.collect(), look).map(|loss| Violation { exemption, ..loss }));
+        }
+        findings
+    }
+
+    /// Returns the known limit by which the node of this step loses a slot to `owner` with a key
+    /// that it never moved.
+    fn limit_of_unmoved_key(
+        &self,
+        slot: u16,
+        owner: NodeId,
+        look: &Step<'_>,
+    ) -> Option<&'static str> {
+        if self.is_reverted(look.node, owner, slot) {
+            return Some(REVERTED.reason);
+        }
+        // A failover is no excuse for a tool that assigns the slot before its source is empty.
+        if !self.emptied.contains(&slot) {
+            return None;
+        }
 
         // A replica of the target that wins with old votes falls back to their epoch, so the
         // source's claim beats it.
         let is_old_winner = member(look.memory(look.node))
             .is_some_and(|node| self.reused_votes.is_old_winner(look.node, node));
-        let (outdated, never_moved) = never_moved.into_iter().partition(|slot| {
-            is_old_winner
-                && self.emptied.contains(slot)
-                && self.interruptions.has_replaced_target(*slot, look.node)
-        });
 
-        let mut findings = Findings::default();
-        findings.extend(loss(never_moved, look));
-        findings.extend(
-            loss(reverted, look).map(|loss| loss.exempt_if(true, known_limits::REVERTED.reason)),
-        );
-        findings.extend(
-            loss(rewritten, look)
-                .map(|loss| loss.exempt_if(true, known_limits::OLD_SNAPSHOT.reason)),
-        );
-        findings.extend(
-            loss(interrupted, look)
-                .map(|loss| loss.exempt_if(true, known_limits::LOST_MIGRATION.reason)),
-        );
-        findings.extend(
-            loss(forgotten, look)
-                .map(|loss| loss.exempt_if(true, known_limits::FORGOTTEN_IMPORT.reason)),
-        );
-        findings.extend(
-            loss(outdated, look).map(|loss| loss.exempt_if(true, known_limits::VOTES_KEPT.reason)),
-        );
-        findings
+        if self.interruptions.contains(slot, look.node, owner) {
+            Some(LOST_MIGRATION.reason)
+        } else if self.imports.has_forgotten(look.node, slot) {
+            Some(FORGOTTEN_IMPORT.reason)
+        } else if is_old_winner && self.interruptions.has_replaced_target(slot, look.node) {
+            Some(VOTES_KEPT.reason)
+        } else {
+            None
+        }
     }
 }
 
@@ -263,15 +268,20 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
     }
 
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
-        self.reused_votes.look(look);
-
         if let Some(slot) = self.listings.remove(&look.node)
             && let Some(node) = member(look.memory(look.node))
         {
             self.note_keys(slot, node.server.keyspace());
         }
 
+        for file in files(look) {
+            self.interruptions.note(look.node, file);
+            self.imports.note(look.node, file);
+            self.reused_votes.note_file(look.node, file);
+            slot(&mut self.successors, look.node).note(look.node, file);
+        }
         for (_, fact) in look.facts() {
+            self.reused_votes.note_fact(look.node, fact);
             if let Fact::Cluster(ClusterFact::ImportClosed { slot, .. }) = fact {
                 let slot = u16::try_from(*slot).ok();
                 self.migrated.extend(slot);
@@ -279,11 +289,7 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
                 self.exercised += 1;
             }
         }
-        for file in files(look) {
-            self.interruptions.note(look.node, file);
-            self.imports.note(look.node, file);
-            slot(&mut self.successors, look.node).note(look.node, file);
-        }
+
         let arrival = self.arrival.take();
         if arrival.is_none() && look.moment != Moment::Boot {
             return Ok(());

@@ -2,13 +2,13 @@
 
 use sim_engine::{Duration, Ending, Instant, NodeId, OperationRecord, Phase, Reads, Recovery};
 
-use super::recovery::{Times, instability, views};
-use super::strangers::{Strangers, joins, subcommand};
-use super::{Step, member};
+use super::recovery::{Times, instability};
+use super::strangers::{Strangers, joins};
 use crate::kit::{Precondition, impairment, left_behind, reply_limit, to_u64, too_slow};
 use crate::redis::RedisNode;
 use crate::redis::admin::Admin;
 use crate::redis::cluster::client::CONNECTION_LOST;
+use crate::redis::cluster::evidence::{Step, member, subcommand, views};
 use crate::redis::cluster::layout::settings;
 use crate::redis::cluster::node::{Member, NOT_SERVED, count};
 use crate::redis::config::AppendFsync;

@@ -6,20 +6,17 @@ use sim_engine::{
     Delivery, Duration, Excuse, Instant, Invariant, NodeId, Reads, Recovery, Violation,
 };
 
-use super::Step;
-use super::evidence::header;
-use super::recovery::views;
-use super::reused_votes::ReusedVotes;
 use super::strangers::Strangers;
 use crate::kit::{RecoveryWatch, too_slow};
 use crate::redis::admin::Admin;
+use crate::redis::cluster::evidence::{Step, files, views};
 use crate::redis::cluster::facts::ClusterFact::{ElectionWon, ReplicaMigration};
 use crate::redis::cluster::known_limits;
+use crate::redis::cluster::known_limits::borrowed_epochs::BorrowedEpochs;
+use crate::redis::cluster::known_limits::reused_votes::ReusedVotes;
 use crate::redis::cluster::node::Member;
 use crate::redis::facts::Fact;
-use crate::redis::invariants::slot;
 use crate::redis::roles::servers;
-use crate::redis::state::cluster::NodesConf;
 use crate::redis::{RedisConfig, RedisNode};
 
 /// A condition on the end of a recovery. [`Settled`] turns it into an invariant.
@@ -54,47 +51,6 @@ pub(super) trait Condition: Debug + Default {
         recovery: &Recovery<'_, RedisNode>,
         epochs: &BorrowedEpochs,
     ) -> Result<u64, Violation>;
-}
-
-/// The epochs of masters that each node has sent as a replica, in ascending order.
-#[derive(Debug, Default)]
-pub(super) struct BorrowedEpochs(Vec<Vec<u32>>);
-
-impl BorrowedEpochs {
-    fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
-        if let Some(header) = header(delivery.message).filter(|header| !header.is_master) {
-            let epochs = slot(&mut self.0, delivery.from);
-            if let Err(index) = epochs.binary_search(&header.claim.epoch) {
-                epochs.insert(index, header.claim.epoch);
-            }
-        }
-    }
-
-    /// Returns `true` if a view has a crashed node with an epoch that this node has sent as a
-    /// replica, and never had. If it also has slots there, because its last packets overtook each
-    /// other, the claim of their real owner is not newer. Only its restart corrects that.
-    pub(super) fn misleads(
-        &self,
-        view: &NodesConf,
-        node: NodeId,
-        recovery: &Recovery<'_, RedisNode>,
-    ) -> bool {
-        !recovery.is_up(node)
-            && view.has_slots(node)
-            && self.is_borrowed(node, view.config_epoch(node), recovery)
-    }
-
-    /// Returns `true` if a node has sent this epoch as a replica, and never had it.
-    pub(super) fn is_borrowed(
-        &self,
-        node: NodeId,
-        epoch: u32,
-        recovery: &Recovery<'_, RedisNode>,
-    ) -> bool {
-        let own = &recovery.durable(node).nodes;
-        self.0.get(node.index()).is_some_and(|epochs| epochs.contains(&epoch))
-            && (!own.exists() || own.config_epoch(node) < epoch)
-    }
 }
 
 /// Checks a [`Condition`] at the end of each recovery. A failover that began too late to settle
@@ -155,13 +111,15 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
     fn look(&mut self, look: &Step<'_>) -> Result<(), Violation> {
         self.strangers.look(look);
         self.condition.look(look);
-        self.reused_votes.look(look);
 
-        let is_change = |fact: &Fact| {
-            matches!(fact, Fact::Cluster(ElectionWon { .. } | ReplicaMigration { .. }))
-        };
-        if look.facts().any(|(_, fact)| is_change(fact)) {
-            self.changed_at = Some(look.at);
+        for file in files(look) {
+            self.reused_votes.note_file(look.node, file);
+        }
+        for (_, fact) in look.facts() {
+            self.reused_votes.note_fact(look.node, fact);
+            if matches!(fact, Fact::Cluster(ElectionWon { .. } | ReplicaMigration { .. })) {
+                self.changed_at = Some(look.at);
+            }
         }
         Ok(())
     }

@@ -1,17 +1,14 @@
 //! The masters from which a node hears nothing, whatever flags it gives them.
 
-use sim_engine::{Delivery, Duration, EventId, Instant, Moment, NodeId, VecMap, Violation};
+use sim_engine::{Delivery, EventId, Instant, Moment, NodeId, VecMap, Violation};
 
-use super::evidence::Output;
-use super::{Step, violation};
+use super::violation;
 use crate::redis::RedisNode;
-use crate::redis::cluster::node::{TICK, count};
+use crate::redis::cluster::evidence::{DETECTION, Output, Step};
+use crate::redis::cluster::node::count;
 use crate::redis::invariants::{own_config, slot};
 use crate::redis::message::Message;
 use crate::redis::state::Reply;
-
-/// A node notices a timeout in its next periodic work, which can be slightly late.
-pub(super) const DETECTION: Duration = TICK.times(2);
 
 #[derive(Debug, Default)]
 pub(super) struct Silence {

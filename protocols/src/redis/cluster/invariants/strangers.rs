@@ -2,16 +2,14 @@
 
 use sim_engine::{Instant, Moment, NodeId, Recovery, Violation};
 
-use super::evidence::NodeSet;
-use super::recovery::{Times, views};
-use super::{Step, member};
+use super::recovery::Times;
 use crate::redis::RedisNode;
 use crate::redis::admin::Admin;
+use crate::redis::cluster::evidence::{NodeSet, Step, member, subcommand, table, views};
 use crate::redis::cluster::layout::settings;
 use crate::redis::cluster::node::Member;
 use crate::redis::roles::servers;
-use crate::redis::state::Command;
-use crate::redis::state::cluster::{ClusterCommand, CommandLine, Identity, NodesConf};
+use crate::redis::state::cluster::{ClusterCommand, Identity, NodesConf};
 
 /// The commands and crashes that change which nodes know each other.
 #[derive(Clone, Debug, Default)]
@@ -30,19 +28,6 @@ struct Order {
     peer: String,
 }
 
-/// The subcommand of `CLUSTER` that an administrator sends.
-pub(super) fn subcommand(admin: &Admin) -> Option<&ClusterCommand> {
-    match admin {
-        Admin::Run(Command::Cluster(command))
-        | Admin::Cli(CommandLine { command: Command::Cluster(command), .. })
-        | Admin::RunLine(CommandLine { command: Command::Cluster(command), .. })
-        | Admin::Slow { command: CommandLine { command: Command::Cluster(command), .. }, .. } => {
-            Some(&**command)
-        }
-        _ => None,
-    }
-}
-
 /// Returns `true` if a table has a running node with its present ID and address.
 pub(super) fn reaches(view: &Member, peer: NodeId, recovery: &Recovery<'_, RedisNode>) -> bool {
     let address = Some(recovery.node_list().address(peer));
@@ -55,11 +40,6 @@ pub(super) fn reaches(view: &Member, peer: NodeId, recovery: &Recovery<'_, Redis
 /// Returns `true` for a server that begins outside the cluster.
 pub(super) fn joins(node: NodeId, recovery: &Recovery<'_, RedisNode>) -> bool {
     settings(recovery.node_list(), node).is_some_and(|it| it.cluster.joins)
-}
-
-pub(super) fn table<'a>(node: NodeId, recovery: &Recovery<'a, RedisNode>) -> Option<&'a NodesConf> {
-    let conf = member(recovery.memory(node)).map_or(&recovery.durable(node).nodes, Member::conf);
-    conf.exists().then_some(conf)
 }
 
 impl Strangers {

@@ -11,10 +11,10 @@ use sim_engine::{
 };
 
 use super::earlier::Earlier;
-use super::evidence::packet;
-use super::{Step, member, violation};
+use super::violation;
 use crate::kit::safety;
 use crate::redis::RedisNode;
+use crate::redis::cluster::evidence::{Step, member, packet};
 use crate::redis::cluster::facts::ClusterFact::{NodeForgotten, ReplicaMigration};
 use crate::redis::cluster::node::{Member, count};
 use crate::redis::facts::Fact::Cluster;

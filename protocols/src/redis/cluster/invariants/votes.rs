@@ -5,9 +5,9 @@ use sim_engine::{
     VecMap, Violation,
 };
 
-use super::evidence::{Vote, files, votes};
-use super::{Findings, Step, violation};
+use super::{Findings, violation};
 use crate::kit::safety;
+use crate::redis::cluster::evidence::{Step, Vote, files, member, votes};
 use crate::redis::cluster::known_limits;
 use crate::redis::invariants::{own_config, slot};
 use crate::redis::message::{Message, VOTE_REQUESTS, VOTES};
@@ -184,7 +184,7 @@ impl Invariant<RedisNode> for VoteRules {
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         let Message::AuthRequest(header) = delivery.message else { return };
-        let Some(voter) = super::member(delivery.memory(delivery.to)) else { return };
+        let Some(voter) = member(delivery.memory(delivery.to)) else { return };
         slot(&mut self.voters, delivery.to).requests.push(Request {
             event: delivery.event,
             at: delivery.machine(delivery.to).monotonic,

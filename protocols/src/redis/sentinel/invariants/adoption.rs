@@ -3,11 +3,11 @@
 
 use sim_engine::{Delivery, EventId, Look, Moment, Violation};
 
-use super::replies::hello_in;
-use super::sentinel;
 use crate::redis::RedisNode;
 use crate::redis::invariants::slot;
 use crate::redis::sentinel::Sentinel;
+use crate::redis::sentinel::evidence::replies::hello_in;
+use crate::redis::sentinel::evidence::sentinel;
 use crate::redis::state::Hello;
 
 /// Compares a hello message with the state of its receiver when the next message arrives.

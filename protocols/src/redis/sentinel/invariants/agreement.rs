@@ -5,10 +5,6 @@ use sim_engine::{
     Reads, Recovery, VecMap, Violation,
 };
 
-use super::forgotten::Forgotten;
-use super::overlap::{Failovers, View};
-use super::replies::hello_in;
-use super::reverted::Reverted;
 use crate::kit::{RecoveryWatch, connection_fault, node_fault};
 use crate::redis::MasterLink;
 use crate::redis::RedisNode;
@@ -19,6 +15,11 @@ use crate::redis::invariants::{server, time_to_catch_up};
 use crate::redis::message::{ALL_HELLOS, HELLOS, INFOS, Message, TRANSACTIONS};
 use crate::redis::own_config::Extremes;
 use crate::redis::roles::{RedisRole, sentinels, servers};
+use crate::redis::sentinel::evidence::hellos::View;
+use crate::redis::sentinel::evidence::replies::hello_in;
+use crate::redis::sentinel::known_limits::forgotten::Forgotten;
+use crate::redis::sentinel::known_limits::overlap::Failovers;
+use crate::redis::sentinel::known_limits::reverted::Reverted;
 use crate::redis::state::{Command, Hello};
 
 /// TILT, the correction of a second master, and connection attempts.

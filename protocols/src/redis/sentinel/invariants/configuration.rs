@@ -7,7 +7,6 @@ use sim_engine::{
     Violation,
 };
 
-use super::unsaved::Unsaved;
 use crate::kit::{Checked, FactInvariant};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
@@ -15,6 +14,7 @@ use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::roles::RedisRole;
 use crate::redis::sentinel::known_limits;
+use crate::redis::sentinel::known_limits::unsaved::Unsaved;
 use crate::redis::state::SubjectKind;
 
 /// Clients get the address of a new master only when it accepts writes.

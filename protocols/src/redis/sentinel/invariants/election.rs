@@ -7,7 +7,6 @@ use sim_engine::{
     VecMap, Violation,
 };
 
-use super::unsaved::Unsaved;
 use crate::kit::quorum::majority;
 use crate::kit::{Checked, FactInvariant};
 use crate::redis::RedisNode;
@@ -18,6 +17,7 @@ use crate::redis::invariants::own_config;
 use crate::redis::message::ALL_HELLOS;
 use crate::redis::roles::RedisRole;
 use crate::redis::sentinel::known_limits;
+use crate::redis::sentinel::known_limits::unsaved::Unsaved;
 use crate::redis::sentinel::start::configured;
 
 /// Two leaders of one epoch could promote two replicas, and neither configuration would win.

@@ -4,10 +4,9 @@
 //! Sentinel was paused, or had a fault of its processor or disk, because these delay its work.
 
 use sim_engine::{
-    Delivery, Duration, Instant, Invariant, InvariantInfo, InvariantKind, Look, Reads, Violation,
+    Delivery, Instant, Invariant, InvariantInfo, InvariantKind, Look, Reads, Violation,
 };
 
-use super::silence::Pongs;
 use super::{Samples, stepped};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
@@ -17,6 +16,8 @@ use crate::redis::invariants::{own_config, slot};
 use crate::redis::message::PING_REPLIES;
 use crate::redis::roles::RedisRole;
 use crate::redis::sentinel::Phase;
+use crate::redis::sentinel::evidence::SLACK;
+use crate::redis::sentinel::evidence::pongs::Pongs;
 
 pub(super) const FAILOVERS_END: InvariantInfo = InvariantInfo {
     name: "failovers-end",
@@ -25,9 +26,6 @@ pub(super) const FAILOVERS_END: InvariantInfo = InvariantInfo {
                 failover-timeout for each phase, unless the promoted replica is silent",
     short: "elections and failovers end",
 };
-
-/// The random delay of an election, and the ticks between the phases.
-pub(super) const SLACK: Duration = Duration::secs(2);
 
 /// A Sentinel that stays in a failover starts no other one, and keeps the old master.
 #[derive(Debug, Default)]

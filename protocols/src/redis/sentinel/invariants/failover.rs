@@ -5,7 +5,6 @@ use sim_engine::{
     Violation,
 };
 
-use super::reverted::{Assignment, assignment};
 use super::{emitter, stepped};
 use crate::kit::{Checked, FactInvariant};
 use crate::redis::RedisNode;
@@ -15,6 +14,7 @@ use crate::redis::facts::Fact;
 use crate::redis::invariants::{has_waited, own_config};
 use crate::redis::message::{Message, TRANSACTIONS};
 use crate::redis::roles::RedisRole;
+use crate::redis::sentinel::known_limits::reverted::{Assignment, assignment};
 
 /// Replicas that synchronize may be unable to answer reads, so their number is limited.
 #[derive(Debug, Default)]

@@ -1,40 +1,31 @@
 //! The invariants of Sentinel, beside those of replication.
 //!
-//! `all` lists them. Most judge a Sentinel by the messages that have reached it, which `replies`
-//! and `hellos` collect, since a bug can falsify its own tables. Read them in the order of a
-//! failover:
+//! `TABLE` lists them. Because a bug can falsify the tables of a Sentinel, most of them judge it by
+//! the messages that have reached it, which the `evidence` module collects. Read them in the order
+//! of a failover:
 //!
 //! 1. The detection: `silence`, `odown`, `opinions`.
 //! 2. The leader and its work: `election`, `selection`, `failover`, `ending`.
 //! 3. The new configuration: `configuration`, `adoption`, `agreement`.
 //! 4. Progress after the faults have ended: `availability`, `monitoring`, `served`.
 //!
-//! A *known limit* is a violation that Redis has, too. `unsaved` and `overlap` recognize the known
-//! ways to two leaders or two masters in one epoch.
+//! A *known limit* is a violation that Redis has, too. The `known_limits` module next to this one
+//! declares and recognizes them.
 
 mod adoption;
 mod agreement;
 mod availability;
 mod configuration;
-mod demotions;
 mod election;
 mod ending;
 mod failover;
-mod forgotten;
-mod hellos;
 mod monitoring;
 mod odown;
 mod opinions;
-mod overlap;
-mod promotable;
-mod replies;
-mod reverted;
 mod selection;
 mod self_reported;
 mod served;
 mod silence;
-mod splits;
-mod unsaved;
 
 pub use agreement::SentinelsAgree;
 pub(super) use agreement::recovery_time;
@@ -46,95 +37,67 @@ pub use opinions::TiltDecidesNothing;
 #[expect(deprecated, reason = "a released name")]
 pub use self_reported::{OdownNeedsQuorum, ReplicaSelection};
 
-use sim_engine::{
-    Duration, EventId, Instant, Invariant, InvariantInfo, InvariantKind, Look, Reads,
-};
+use sim_engine::{Duration, EventId, Instant, Invariant, InvariantInfo, Look, Reads};
 
 use super::Sentinel;
+use super::evidence::sentinel;
+use crate::invariant_table::{Row, create_all, descriptions};
 use crate::kit::{
     FactInvariant, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered,
-    conditional, each_fact,
+    conditional, liveness, safety,
 };
-use crate::redis::{Instance, RedisNode, invariants};
+use crate::redis::{RedisNode, invariants};
 
-/// The invariants of Sentinel.
-const OWN: [InvariantInfo; 18] = [
-    OneLeaderPerEpoch::INFO,
-    OneVotePerEpoch::INFO,
-    LeaderHasMajority::INFO,
-    odown::ODOWN_NEEDS_QUORUM,
-    selection::REPLICA_SELECTION,
-    PromotedBeforeAnnounced::INFO,
-    ConfigEpochOrder::INFO,
-    PatientConversion::INFO,
-    ParallelSyncs::INFO,
-    FailoverInterval::INFO,
-    InvariantInfo {
-        name: "tilt-decides-nothing",
-        kind: InvariantKind::Safety,
-        statement: "for 30 s after its clock jumped, a Sentinel forms no opinion and starts no \
-                    failover",
-        short: "no decision in the mode TILT",
-    },
-    InvariantInfo {
-        name: "sentinels-agree",
-        kind: InvariantKind::Liveness,
-        statement: "after a recovery all Sentinels name the same master, and all servers follow \
-                    it; no two of them name different masters in one configuration epoch",
-        short: "all agree on the master",
-    },
-    InvariantInfo {
-        name: "failed-master-replaced",
-        kind: InvariantKind::Liveness,
-        statement: "at the end no Sentinel has waited for the replacement of a failed master for \
-                    longer than a failover takes; Redis does not guarantee it",
-        short: "a failed master is replaced",
-    },
-    silence::SILENCE_IS_NOTICED,
-    ending::FAILOVERS_END,
-    monitoring::MONITORING_RESUMES,
-    REQUESTS_ANSWERED,
-    OPERATIONS_SUCCEED,
+const TILT_DECIDES_NOTHING: InvariantInfo = safety(
+    "tilt-decides-nothing",
+    "no decision in the mode TILT",
+    "for 30 s after its clock jumped, a Sentinel forms no opinion and starts no failover",
+);
+const SENTINELS_AGREE: InvariantInfo = liveness(
+    "sentinels-agree",
+    "all agree on the master",
+    "after a recovery all Sentinels name the same master, and all servers follow it; no two of \
+     them name different masters in one configuration epoch",
+);
+const FAILED_MASTER_REPLACED: InvariantInfo = liveness(
+    "failed-master-replaced",
+    "a failed master is replaced",
+    "at the end no Sentinel has waited for the replacement of a failed master for longer than a \
+     failover takes; Redis does not guarantee it",
+);
+
+/// The invariants that Sentinel adds to those of replication.
+const TABLE: &[Row<RedisNode>] = &[
+    Row::of_facts::<OneLeaderPerEpoch>(),
+    Row::of_facts::<OneVotePerEpoch>(),
+    Row::of_facts::<LeaderHasMajority>(),
+    Row::of::<odown::OdownAnswers>(odown::ODOWN_NEEDS_QUORUM),
+    Row::of::<selection::SelectedReplicas>(selection::REPLICA_SELECTION),
+    Row::of_facts::<PromotedBeforeAnnounced>(),
+    Row::of_facts::<ConfigEpochOrder>(),
+    Row::of_facts::<PatientConversion>(),
+    Row::of::<failover::SyncsSent>(ParallelSyncs::INFO),
+    Row::of_facts::<FailoverInterval>(),
+    Row::of::<TiltDecidesNothing>(TILT_DECIDES_NOTHING),
+    Row::of::<SentinelsAgree>(SENTINELS_AGREE),
+    Row::of::<FailedMasterReplaced>(FAILED_MASTER_REPLACED),
+    Row::of::<silence::SilenceIsNoticed>(silence::SILENCE_IS_NOTICED),
+    Row::of::<ending::FailoversEnd>(ending::FAILOVERS_END),
+    Row::of::<monitoring::MonitoringResumes>(monitoring::MONITORING_RESUMES),
+    Row::new(REQUESTS_ANSWERED, || {
+        conditional::<_, served::Agreement>(Box::new(RequestsAnswered::default()))
+    }),
+    Row::new(OPERATIONS_SUCCEED, || {
+        conditional::<_, served::Agreement>(Box::new(OperationsSucceed::default()))
+    }),
 ];
 
-const COUNT: usize = OWN.len() + invariants::INFO.len();
-
-/// All invariants.
-pub const INFO: &[InvariantInfo] = &{
-    let mut all = [OWN[0]; COUNT];
-    let inherited = invariants::INFO.len();
-    let mut n = 0;
-    while n < COUNT {
-        all[n] = if n < inherited { invariants::INFO[n] } else { OWN[n - inherited] };
-        n += 1;
-    }
-    all
-};
+/// The descriptions of all invariants.
+pub const INFO: &[InvariantInfo] = descriptions!(invariants::REPLICATION, TABLE);
 
 /// Creates the invariants for a run.
 pub fn all() -> Vec<Box<dyn Invariant<RedisNode>>> {
-    let mut all = invariants::all();
-    all.extend([
-        each_fact::<_, OneLeaderPerEpoch>(),
-        each_fact::<_, OneVotePerEpoch>(),
-        each_fact::<_, LeaderHasMajority>(),
-        Box::new(odown::OdownAnswers::default()),
-        Box::new(selection::SelectedReplicas::default()),
-        each_fact::<_, PromotedBeforeAnnounced>(),
-        each_fact::<_, ConfigEpochOrder>(),
-        each_fact::<_, PatientConversion>(),
-        Box::new(failover::SyncsSent::default()),
-        each_fact::<_, FailoverInterval>(),
-        Box::new(TiltDecidesNothing::default()),
-        Box::new(SentinelsAgree::default()),
-        Box::new(FailedMasterReplaced::default()),
-        Box::new(silence::SilenceIsNoticed::default()),
-        Box::new(ending::FailoversEnd::default()),
-        Box::new(monitoring::MonitoringResumes::default()),
-        conditional::<_, served::Agreement>(Box::new(RequestsAnswered::default())),
-        conditional::<_, served::Agreement>(Box::new(OperationsSucceed::default())),
-    ]);
-    all
+    create_all(&[invariants::REPLICATION, TABLE])
 }
 
 /// The time between two checks of the time limits of a Sentinel.
@@ -160,14 +123,6 @@ impl Samples {
         let has_true_times = !look.machine(look.node).had_clock_fault(Instant::default());
         // `tilt-decides-nothing` checks that TILT has a cause, and ends.
         has_true_times && stepped(look).is_some_and(|own| own.tilt_since.is_none())
-    }
-}
-
-/// Returns the Sentinel at a node; `None` for other nodes, and while it is down.
-fn sentinel(node: Option<&RedisNode>) -> Option<&Sentinel> {
-    match node?.server()? {
-        Instance::Sentinel(sentinel) => Some(sentinel),
-        Instance::Server(_) | Instance::Member(_) => None,
     }
 }
 

@@ -15,14 +15,16 @@ use sim_engine::{
 };
 
 use super::adoption::Adoption;
-use super::silence::{BACKLOG_MIN, Pongs};
-use super::{agreement, sentinel};
+use super::agreement;
+use super::silence::BACKLOG_MIN;
 use crate::kit::RecoveryWatch;
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::invariants::{config_of, server, slot};
 use crate::redis::message::Message;
 use crate::redis::roles::{RedisRole, sentinels};
+use crate::redis::sentinel::evidence::pongs::Pongs;
+use crate::redis::sentinel::evidence::sentinel;
 use crate::redis::sentinel::{Monitored, Sentinel};
 use crate::redis::state::{Reply, SubjectKind};
 

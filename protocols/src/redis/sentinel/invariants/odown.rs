@@ -7,7 +7,6 @@ use sim_engine::{
 
 use super::emitter;
 use super::opinions::{TILT_TRIGGER, says_down};
-use super::replies::{Replies, Stamp};
 use crate::kit::quorum::majority;
 use crate::redis::RedisNode;
 use crate::redis::admin::{Admin, SentinelAdmin};
@@ -17,6 +16,7 @@ use crate::redis::facts::Fact;
 use crate::redis::invariants::{has_waited, own_config, slot};
 use crate::redis::message::{INFOS, Message, PING_REPLIES, VOTES};
 use crate::redis::roles::RedisRole;
+use crate::redis::sentinel::evidence::replies::{Replies, Stamp};
 use crate::redis::state::{Reply, Subject, SubjectKind};
 
 pub(super) const ODOWN_NEEDS_QUORUM: InvariantInfo = InvariantInfo {

@@ -8,7 +8,6 @@ use sim_engine::{
     Moment, NodeId, Reads, VecMap, Violation,
 };
 
-use super::replies::{Heard, Replies, Report};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::events::SentinelEvent;
@@ -16,6 +15,8 @@ use crate::redis::facts::Fact;
 use crate::redis::invariants::{has_waited, own_config, slot};
 use crate::redis::message::{INFOS, PING_REPLIES};
 use crate::redis::roles::{Port, RedisRole, servers};
+use crate::redis::sentinel::evidence::promotable::{LINK_DOWN_FACTOR, PONG_AGE};
+use crate::redis::sentinel::evidence::replies::{Heard, Replies, Report};
 use crate::redis::state::Subject;
 
 pub(super) const REPLICA_SELECTION: InvariantInfo = InvariantInfo {
@@ -26,13 +27,10 @@ pub(super) const REPLICA_SELECTION: InvariantInfo = InvariantInfo {
     short: "the right replica is promoted",
 };
 
-/// The limits of `sentinelSelectSlave` in `sentinel.c`: the age of a reply to a ping, that of
-/// `INFO` while the master is up and while it is down, and the multiple of down-after for which a
-/// replica may have been without a master that was up.
-pub(super) const PONG_AGE: Duration = Duration::secs(5);
+/// How old the last `INFO` of a replica may be while the master is up, and while it is down
+/// (`sentinelSelectSlave`).
 const INFO_AGE: Duration = Duration::secs(30);
 const INFO_AGE_DOWN: Duration = Duration::secs(5);
-pub(super) const LINK_DOWN_FACTOR: u64 = 10;
 
 /// The promoted replica is the one that the documented rules name.
 #[derive(Debug, Default)]

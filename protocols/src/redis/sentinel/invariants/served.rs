@@ -6,10 +6,10 @@
 use sim_engine::{NodeId, Phase, Recovery};
 
 use super::agreement;
-use super::overlap::View;
 use crate::kit::{Precondition, connection_fault, too_slow, with_clients};
 use crate::redis::invariants::server;
 use crate::redis::roles::{RedisRole, sentinels, servers};
+use crate::redis::sentinel::evidence::hellos::View;
 use crate::redis::{MasterLink, RedisNode};
 
 /// Clients are served once the Sentinels agree.

@@ -6,20 +6,19 @@
 //! answered more than 20 pings with `BUSY` during SDOWN.
 
 use sim_engine::{
-    Delivery, Duration, Instant, Invariant, InvariantInfo, InvariantKind, Look, NodeId, Reads,
-    Violation,
+    Delivery, Duration, Instant, Invariant, InvariantInfo, InvariantKind, Look, Reads, Violation,
 };
 
-use super::replies::is_pong;
-use super::{Samples, sentinel, stepped};
+use super::{Samples, stepped};
 use crate::redis::RedisNode;
 use crate::redis::config::RedisConfig;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::invariants::{own_config, slot};
 use crate::redis::message::{ALL_REPLIES, Message};
-use crate::redis::process::ProcessFact;
 use crate::redis::roles::RedisRole;
+use crate::redis::sentinel::evidence::pongs::Pongs;
+use crate::redis::sentinel::evidence::sentinel;
 use crate::redis::sentinel::link::number;
 use crate::redis::state::{Command, Refusal, Reply};
 
@@ -39,55 +38,6 @@ pub(super) const PING_DELAY: Duration = Duration::secs(4);
 pub(super) const BACKLOG_MIN: u64 = 80;
 /// The first `BUSY` during SDOWN causes `SCRIPT KILL`, but a crash can discard that.
 const BUSY_MAX: u64 = 20;
-
-/// The valid replies to pings that the engine has delivered.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Pongs {
-    /// By Sentinel and sender.
-    last: Vec<Vec<Instant>>,
-    /// When each Sentinel last replaced an instance or its settings, or started.
-    renewed: Vec<Instant>,
-}
-
-impl Pongs {
-    pub(super) fn note(&mut self, delivery: &Delivery<'_, RedisNode>) {
-        if is_pong(delivery.message) {
-            *slot(slot(&mut self.last, delivery.to), delivery.from) = delivery.at;
-        }
-    }
-
-    pub(super) fn record(&mut self, look: &Look<'_, RedisNode>, fact: &Fact) {
-        let is_renewed = matches!(
-            fact,
-            Fact::Process(ProcessFact::AddressUpdated { .. })
-                | Fact::Sentinel(
-                    SentinelEvent::Monitor { .. }
-                        | SentinelEvent::SwitchMaster { .. }
-                        | SentinelEvent::Reply { .. }
-                        | SentinelEvent::About { name: "+slave" | "+sentinel", .. }
-                )
-        );
-        if is_renewed {
-            *slot(&mut self.renewed, look.node) = look.at;
-        }
-    }
-
-    /// The time of the last valid reply; 0 if there was none.
-    pub(super) fn last(&self, sentinel: NodeId, instance: NodeId) -> Instant {
-        let last = self.last.get(sentinel.index()).and_then(|all| all.get(instance.index()));
-        last.copied().unwrap_or_default()
-    }
-
-    /// When a Sentinel last replaced an instance or its settings, or started.
-    pub(super) fn renewed(&self, sentinel: NodeId) -> Instant {
-        self.renewed.get(sentinel.index()).copied().unwrap_or_default()
-    }
-
-    /// Since when a Sentinel has monitored an instance without a valid reply.
-    pub(super) fn silent_since(&self, sentinel: NodeId, instance: NodeId) -> Instant {
-        self.last(sentinel, instance).max(self.renewed(sentinel))
-    }
-}
 
 /// The commands of a Sentinel to an instance.
 #[derive(Clone, Copy, Debug, Default)]
