@@ -1,7 +1,7 @@
 //! The page of a statistical lesson: its title and its words above charts.
 
 use super::concepts;
-use super::distances::MARGIN;
+use super::distances::{HEADING_PITCH, MARGIN};
 use super::footer::footer;
 use super::layout::Layout;
 use crate::charts::Declared;
@@ -13,42 +13,62 @@ use crate::svg::{Font, Px, Rect, Token, count_px, wrap};
 
 pub(super) const LESSON: Style = Style::new(Font::new(140, 400), Token::Ink);
 const SETTINGS: Style = Style::new(Font::SUBTITLE, Token::Muted);
-/// The size of the content of a slide, in tenths.
+/// Scales are in tenths, so a slide enlarges its content by a factor of 1.4.
 pub(super) const SLIDE_SCALE: Px = 14;
-/// The room of the footer.
-const FOOTER: Px = 480;
+pub(super) const UNSCALED: Px = 10;
+pub(super) const LESSON_LINES_MAX: usize = 6;
+
+// The space above each block of the page, from the top down.
+const ABOVE_LESSON: Px = 70;
+const ABOVE_SETTINGS: Px = 20;
+const ABOVE_TABLE: Px = 120;
+const ABOVE_GRIDS: Px = 300;
+const ABOVE_FOOTER: Px = 220;
+const BELOW_FOOTER: Px = 200;
+/// The top of the footer on a slide.
+const SLIDE_FOOTER_Y: Px = SLIDE.1 - 480;
+
+/// The y at which the content begins below a title with these lines.
+pub(super) fn content_top(title: &[String]) -> Px {
+    HEADING_PITCH * (1 + count_px(title.len()))
+}
 
 /// The page of the runs of all systems, of which `first` is one.
 pub(super) fn page(first: &Report, all: &[Report], charts: &[Declared], preset: Preset) -> Layout {
     let width = preset.width();
     let is_slide = preset == Preset::Slide;
-    let scale = if is_slide { SLIDE_SCALE } else { 10 };
-    let room = (width - 2 * MARGIN) * 10 / scale;
-    let mut content = Sketch::default();
-    let y = content.paragraph(&wrap(&first.lesson, LESSON.font, room, 6), (0, 70), LESSON);
-    let y = content.paragraph(
-        &wrap(&settings(all, charts), SETTINGS.font, room, 2),
-        (0, y + 20),
-        SETTINGS,
-    );
     let title = wrap(&first.headline(), Font::TITLE, width - 2 * MARGIN, 2);
-    let content_top = 260 + 260 * count_px(title.len());
-    let on_slide = (SLIDE.1 - FOOTER - 220 - content_top) * 10 / scale - y - 120;
-    let table = concepts::chart_table(charts, room, if is_slide { on_slide } else { Px::MAX });
-    content.insert(table, (0, y + 120));
-    if !is_slide {
+    let top = content_top(&title);
+
+    // The content is laid out at its normal size, and then scaled as a whole.
+    let scale = if is_slide { SLIDE_SCALE } else { UNSCALED };
+    let room = (width - 2 * MARGIN) * UNSCALED / scale;
+    let mut content = Sketch::default();
+    let lesson = wrap(&first.lesson, LESSON.font, room, LESSON_LINES_MAX);
+    let y = content.paragraph(&lesson, (0, ABOVE_LESSON), LESSON);
+    let settings = wrap(&settings(all, charts), SETTINGS.font, room, 2);
+    let table_top = content.paragraph(&settings, (0, y + ABOVE_SETTINGS), SETTINGS) + ABOVE_TABLE;
+
+    // A slide has a fixed height, so it limits the table and has no grids.
+    if is_slide {
+        let height = (SLIDE_FOOTER_Y - ABOVE_FOOTER - top) * UNSCALED / scale;
+        content.insert(concepts::chart_table(charts, room, height - table_top), (0, table_top));
+    } else {
+        content.insert(concepts::chart_table(charts, room, Px::MAX), (0, table_top));
         let scenes: Vec<Scene<'_>> = all.iter().map(Scene::of).collect();
         if let Some(grids) = concepts::compared_grids(&scenes, charts, first.outcome.seed, room) {
-            content.insert(grids, (0, content.height + 300));
+            content.insert(grids, (0, content.height + ABOVE_GRIDS));
         }
     }
     let mut sketch = Sketch::default();
-    sketch.insert(content.scaled(scale), (MARGIN, content_top));
-    let top = (sketch.height + 220).max(if is_slide { SLIDE.1 - FOOTER } else { 0 });
+    sketch.insert(content.scaled(scale), (MARGIN, top));
+
+    let footer_y = (sketch.height + ABOVE_FOOTER).max(if is_slide { SLIDE_FOOTER_Y } else { 0 });
     let hint =
         (!is_slide).then(|| ('–', "`--detail full` draws the timeline of a run.".to_owned()));
-    let footer = footer(Vec::from_iter(hint), &first.full_command(), width, top);
-    let height = footer.rect.map_or(top, Rect::bottom) + 200;
+    let footer = footer(Vec::from_iter(hint), &first.full_command(), width, footer_y);
+
+    let height = footer.rect.map_or(footer_y, Rect::bottom) + BELOW_FOOTER;
     let desc = description(charts);
     Layout { width, height, is_slide, title, desc, sketch, footer, ..Layout::default() }
 }

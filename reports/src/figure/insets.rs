@@ -1,7 +1,7 @@
 //! Small pictures above the diagram, shaped like their concept: terms, and a graph of versions.
 
 use super::distances::MARGIN;
-use crate::figure::choose::Panel;
+use crate::figure::choose::PanelKind;
 use crate::figure::layout::{Frame, Inset};
 use crate::figure::marks::{terms, version_graph};
 use crate::story::Scene;
@@ -21,7 +21,7 @@ pub(super) fn all(frame: &Frame<'_>, width: Px, top: Px) -> Vec<Inset> {
         return Vec::new();
     }
     // An overview is to scale already.
-    let is_overview = matches!(frame.chosen.panel, Panel::Overview(_));
+    let is_overview = matches!(frame.chosen.panel, PanelKind::Overview(_));
     let mut insets = Vec::from_iter(if is_overview { None } else { terms::inset(frame, top) });
     let top = insets.last().map_or(top, |inset| inset.bottom + APART);
     insets.extend(version_graph::inset(frame.scene, (MARGIN, width - MARGIN), top));

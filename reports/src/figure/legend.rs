@@ -10,7 +10,7 @@ use crate::figure::layout::{
     SnapshotCell, mark_width,
 };
 use crate::figure::marks::DUPLICATE;
-use crate::figure::tables::is_by_rows;
+use crate::figure::tables::shows_named_values;
 use crate::sort::{IntoSet, Sort};
 use crate::svg::{Font, Px, Token, count_px};
 
@@ -166,7 +166,7 @@ fn epochs(frame: &Frame<'_>, layout: &Layout) -> Vec<Item> {
         marks.push(hues(&epochs, lexicon.epoch));
     }
 
-    let has_logs = !is_by_rows(frame.scene) && !epochs.is_empty();
+    let has_logs = !shows_named_values(frame.scene) && !epochs.is_empty();
     if has_logs && let Some((name, sign)) = frame.scene.second_epoch() {
         let both = format!("{}: {}, {sign}: {name}", lexicon.epoch_sign, lexicon.epoch);
         marks.push((LegendMark::Nothing, both));
@@ -229,7 +229,7 @@ fn faults(layout: &Layout) -> Vec<Item> {
 fn tables(frame: &Frame<'_>, layout: &Layout) -> Vec<Item> {
     // A sequence of slides has one legend for the tables of all its stages.
     let has_later_tables = layout.stages.iter().any(|stage| !stage.snapshots.is_empty());
-    let has_later_logs = has_later_tables && !is_by_rows(frame.scene);
+    let has_later_logs = has_later_tables && !shows_named_values(frame.scene);
 
     let has_entries =
         has_later_logs || cells(layout).any(|cell| matches!(cell, SnapshotCell::Entry { .. }));

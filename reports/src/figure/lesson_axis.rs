@@ -35,7 +35,7 @@ pub(super) fn fit(run: &Run<'_>, chosen: &mut Chosen, (left, right): (Px, Px)) -
             Duration::nanos(best(run, &core, (left + MARGIN, right - MARGIN)).nanos(MARGIN));
         chosen.from = chosen.from.max(before(from, margin));
         chosen.to = chosen.to.min(to + margin);
-        chosen.end_shot = chosen.end_shot.min(chosen.to);
+        chosen.last_table_at = chosen.last_table_at.min(chosen.to);
     }
 
     // The lesson's own bounds replace the margins.

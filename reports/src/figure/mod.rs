@@ -10,8 +10,25 @@
 //!
 //! `plan` repeats 1 to 4 with fewer messages until all labels fit.
 //!
-//! The hue shows the epoch, the height of a bar the role.
-//! Red marks faults, dashed lines lost messages, black discs the steps of the story.
+//! In the picture, the hue shows the epoch and the height of a bar shows the role. Red marks
+//! faults, dashed lines are lost messages, and black discs are the steps of the story.
+//!
+//! Three folders draw other things than timelines: `tables` shows what the nodes store, `concepts`
+//! draws rings and ranges of keys, and `pair` compares two runs on a poster.
+//!
+//! # Terms
+//!
+//! The `story` module defines *scene*, *step*, *lesson* and *script*. In addition:
+//!
+//! - A *lane* is the horizontal line of one node, and a *panel* is a set of lanes over one axis.
+//! - A *lens* is a second panel that enlarges a part of the first one, which is then the *overview*.
+//! - A *break* is a piece of the axis in which a long, idle time is compressed.
+//! - A *mark* is anything that a panel draws. A *label* is a mark that can move to make room.
+//! - An event is *decisive* if it must be drawn, and *told* if a caption describes it.
+//! - A message is *routine* if it is sent periodically, like a heartbeat.
+//! - A *condition* is a fault that lasts for some time, and a *down* is the time of a crash.
+//! - A *shot* is the content of a table, taken at one moment of the run.
+//! - Distances are in tenths of a pixel (`Px`), and y grows downward.
 
 mod block;
 mod captions;

@@ -1,6 +1,6 @@
 //! A panel: lanes over one axis. What has no room in it is left out.
 
-use sim_engine::NodeId;
+use sim_engine::{Instant, NodeId};
 
 use super::distances::MARGIN;
 use super::{concepts, moments};
@@ -22,6 +22,10 @@ const BREAKS_WITH_TERMS: usize = 8;
 const ARROWS_APART: Px = 280;
 /// The maximum number of times that marks without room are removed.
 const REMOVALS_MAX: usize = 3;
+/// Between the end of the axis and the right edge of the page.
+const RIGHT_OF_AXIS: Px = 220;
+/// Between the axis, or the last bracket of a network fault below it, and the lanes.
+const ABOVE_LANES: Px = 200;
 
 /// A run with everything that does not depend on the layout.
 pub(super) struct Run<'a> {
@@ -29,7 +33,7 @@ pub(super) struct Run<'a> {
     pub(super) scene: Scene<'a>,
     pub(super) story: Story,
     pub(super) pace: Pace,
-    /// The panel in the shape of its concept.
+    /// The ring, bar of keys or grid that goes above the timeline, if the protocol has one.
     pub(super) concept: Option<Sketch>,
     /// The order of lanes that a reader has seen already; empty if the figure chooses it.
     pub(super) lanes: Vec<NodeId>,
@@ -80,11 +84,12 @@ impl<'a> Run<'a> {
     /// long anything takes.
     fn is_long_incident(&self) -> bool {
         const BREAKS_OF_EXCHANGE: usize = 5;
-        let is_open =
+        let may_choose_scale =
             self.scene.lesson.is_to_scale.is_none() && self.report.detail == Detail::Lesson;
-        if !is_open || self.scene.script.is_none() {
+        if !may_choose_scale || self.scene.script.is_none() {
             return false;
         }
+
         let density = Preset::Figure.densities()[0];
         let chosen =
             super::choose::Ranking::of(self.report, &self.scene, &self.story).choose(density);
@@ -107,32 +112,66 @@ pub(super) fn panels<'a>(
 ) -> Vec<Panel<'a>> {
     let from = selections.iter().map(|chosen| chosen.from).min().unwrap_or_default();
     let to = selections.iter().map(|chosen| chosen.to).max().unwrap_or_default();
+    for chosen in &mut selections {
+        (chosen.from, chosen.to) = (from, to);
+    }
+
+    let axis = shared_axis(runs, &mut selections);
+    let pairs = runs.iter().zip(selections);
+    pairs
+        .map(|(run, chosen)| Panel {
+            run,
+            chosen,
+            axis: axis.clone(),
+            air: density.air,
+            removed: 0,
+        })
+        .collect()
+}
+
+/// Chooses the axis for the selections of all runs.
+fn shared_axis(runs: &[Run<'_>], selections: &mut [Chosen]) -> Axis {
+    let names = runs.iter().map(|run| lanes::names_width(&run.scene)).max().unwrap_or(0);
+    let width = runs.first().map_or(0, |run| run.width);
+    let edges = (lanes::LEFT.max(names + lanes::BESIDE_NAMES), width - RIGHT_OF_AXIS);
+
+    let mut scenes = runs.iter().map(|run| &run.scene);
+    let has_terms = scenes.clone().all(|it| it.lesson.is_declared() && !it.terms.is_empty());
+    let compresses_terms = has_terms && !scenes.all(|scene| scene.lesson.omits("compression"));
+
+    // A single lesson or script gets an axis that is fitted to its few messages.
+    if let ([run], [chosen]) = (runs, &mut *selections)
+        && (run.scene.lesson.is_declared() || run.scene.script.is_some())
+        && chosen.detail == Detail::Lesson
+        && !compresses_terms
+    {
+        return super::lesson_axis::fit(run, chosen, edges);
+    }
+
     let mut times = Vec::new();
     let mut rooms = Vec::new();
-    for (run, chosen) in runs.iter().zip(&mut selections) {
-        (chosen.from, chosen.to) = (from, to);
+    for (run, chosen) in runs.iter().zip(&*selections) {
         times.extend(moments::moments(&run.scene, &run.story, chosen));
         rooms.extend(moments::rooms(&run.scene, chosen));
     }
-    let names = runs.iter().map(|run| lanes::names_width(&run.scene)).max().unwrap_or(0);
-    let width = runs.first().map_or(0, |run| run.width);
-    let edges = (lanes::LEFT.max(names + lanes::BESIDE_NAMES), width - 220);
-    let has_terms =
-        runs.iter().all(|run| run.scene.lesson.is_declared() && !run.scene.terms.is_empty());
-    let is_to_scale = runs.iter().all(|run| run.scene.lesson.omits("compression"));
-    let axis = match (runs, &mut selections[..]) {
-        _ if has_terms && !is_to_scale => Axis::new(times, edges, &rooms, BREAKS_WITH_TERMS),
-        ([run], [chosen])
-            if (run.scene.lesson.is_declared() || run.scene.script.is_some())
-                && chosen.detail == Detail::Lesson =>
-        {
-            super::lesson_axis::fit(run, chosen, edges)
-        }
-        _ => Axis::new(times, edges, &rooms, BREAKS_MAX),
-    };
-    let panel =
-        |(run, chosen)| Panel { run, chosen, axis: axis.clone(), air: density.air, removed: 0 };
-    runs.iter().zip(selections).map(panel).collect()
+    Axis::new(times, edges, &rooms, if compresses_terms { BREAKS_WITH_TERMS } else { BREAKS_MAX })
+}
+
+/// The area that the almost vertical arrows of one round take.
+struct Column {
+    area: Rect,
+    /// The sender and the time of this round, and of the request that began its exchange.
+    sending: (NodeId, Instant),
+    exchange: (NodeId, Instant),
+}
+
+impl Column {
+    /// Two rounds may only overlap if they are different parts of the same exchange.
+    fn conflicts_with(&self, other: &Self) -> bool {
+        let others = [other.sending, other.exchange];
+        let is_related = others.contains(&self.sending) || others.contains(&self.exchange);
+        other.area.overlaps(self.area) && (self.sending == other.sending || !is_related)
+    }
 }
 
 impl Panel<'_> {
@@ -155,27 +194,29 @@ impl Panel<'_> {
     /// Of the exchanges that would be steep lines at one place, keeps the most relevant one.
     fn separate_arrows(&mut self) {
         let Run { scene, story, pace, .. } = self.run;
-        let least = ARROWS_APART / 2;
-        if pace.usual().is_none_or(|delay| self.axis.width(delay) >= least) {
+        if pace.usual().is_none_or(|delay| self.axis.width(delay) >= ARROWS_APART / 2) {
             return;
         }
+
         let lanes = lanes::arrange(scene, story, &self.chosen, 0);
-        let mut taken: Vec<(Rect, [_; 2])> = Vec::new();
+        let mut taken: Vec<Column> = Vec::new();
         for round in &self.chosen.rounds {
             let first = &scene.messages[round[0]];
             let nodes = round.iter().map(|i| scene.messages[*i].to).chain([first.from]);
             let ys = nodes.filter_map(|node| lanes.y(node));
-            let top = ys.clone().min().unwrap_or(0);
-            let bottom = ys.max().unwrap_or(0);
-            let rect =
-                Rect::new(self.axis.x(first.sent_at), top + 1, ARROWS_APART, bottom - top - 2);
-            let keys = [(first.from, first.sent_at), scene.exchange_of(first)];
-            let mut near = taken.iter().filter(|(other, _)| other.overlaps(rect));
-            let is_free = near.all(|(_, other)| {
-                other[0] != keys[0] && keys.iter().any(|key| other.contains(key))
-            });
+
+            // The area stops short of the lanes, because arrows that only meet there don't collide.
+            let top = ys.clone().min().unwrap_or(0) + 1;
+            let bottom = ys.max().unwrap_or(0) - 1;
+            let column = Column {
+                area: Rect::new(self.axis.x(first.sent_at), top, ARROWS_APART, bottom - top),
+                sending: (first.from, first.sent_at),
+                exchange: scene.exchange_of(first),
+            };
+
+            let is_free = !taken.iter().any(|other| column.conflicts_with(other));
             if is_free || scene.lesson.has_message(first.id) {
-                taken.push((rect, keys));
+                taken.push(column);
             } else {
                 self.chosen.messages.retain(|i| !round.contains(i));
             }
@@ -188,7 +229,8 @@ impl Panel<'_> {
         let chosen = &self.chosen;
         let lanes = lanes::arrange(scene, story, chosen, self.air);
         let mut frame = Frame { report, scene, story, pace, chosen, axis: &self.axis, top, lanes };
-        let shift = 200 + marks::last_bracket(&frame).unwrap_or(top);
+
+        let shift = ABOVE_LANES + marks::last_bracket(&frame).unwrap_or(top);
         for lane in &mut frame.lanes.list {
             lane.y += shift;
         }

@@ -79,7 +79,7 @@ fn divide<'a>(
     // An order of lanes that the caller has asked for replaces any other.
     for (panel, lens) in divided.iter_mut().filter(|(panel, _)| !panel.run.lanes.is_empty()) {
         for part in lens.iter_mut().chain([panel]) {
-            part.chosen.order.clone_from(&part.run.lanes);
+            part.chosen.lane_order.clone_from(&part.run.lanes);
         }
     }
     divided
@@ -110,8 +110,8 @@ fn align(divided: &mut [Divided<'_>]) {
     (first.axis, second.axis) = (axis.clone(), axis);
 
     if first.run.scene.trace.node_list.len() == second.run.scene.trace.node_list.len() {
-        second.chosen.order = lane_order(first);
-        first.chosen.order = lane_order(second);
+        second.chosen.lane_order = lane_order(first);
+        first.chosen.lane_order = lane_order(second);
     }
 }
 

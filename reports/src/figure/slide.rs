@@ -95,7 +95,7 @@ pub(super) fn place_stages(layout: &mut Layout, frame: &Frame<'_>) {
 
     for (step, until) in steps.iter().zip(ends_of_steps(frame.scene, frame.story)) {
         let is_last = step.number == steps.len();
-        let at = if is_last { frame.chosen.end_shot.max(step.at) } else { step.at };
+        let at = if is_last { frame.chosen.last_table_at.max(step.at) } else { step.at };
         let shots = Vec::from_iter(snapshots::at(frame.scene, at));
         layout.plot.snapshot_lines = tables::lines(frame, &shots);
         left = left.max(place_table(layout, frame, &shots, top));

@@ -1,11 +1,13 @@
-//! The arrows, boxes and timers of the decisive events. They are taken before all others.
+//! Finds the *decisive* messages, operations and timers, which a figure draws before all others.
 //!
-//! Any that has no room is reported.
+//! In a lesson, they are the events that the author lists in `figure.shows`. In a script, they are
+//! the ones that the protocol says belong to each caption. Outside a lesson, the events that a step
+//! of the scenario causes directly are decisive, too. [`missing`] reports any that had no room.
 
-use sim_engine::{Action, DropCause, EventId, EventKind, Instant, NodeId, TraceEvent};
+use sim_engine::{Action, DropCause, EventId, EventKind, Instant, NodeId};
 
-use super::fold::Chosen;
-use super::pick::is_open;
+use super::Chosen;
+use super::is_open;
 use super::rounds::moments_of;
 use crate::sort::Sort;
 use crate::story::lesson::Decisive;
@@ -31,86 +33,100 @@ pub(crate) fn ends_of_steps(scene: &Scene<'_>, story: &Story) -> Vec<Instant> {
     ends.chain(story.steps.last().map(|last| last.at)).collect()
 }
 
-/// The messages that a changed lesson has chosen, and those of the usual events that are told.
+/// The decisive messages of a script, or none if the run isn't one.
 fn of_script(scene: &Scene<'_>, story: &Story) -> Vec<usize> {
-    const ARROWS_MAX: usize = 30;
-    let Some(script) = scene.script else { return Vec::new() };
-    if scene.lesson.is_to_scale == Some(true) {
+    // An axis that is to scale has no room for more arrows than the scores select.
+    let Some(script) = scene.script.filter(|_| scene.lesson.is_to_scale != Some(true)) else {
         return Vec::new();
-    }
-    let chosen = script.chosen.iter().filter_map(|id| scene.causes.get(id));
-    let chosen =
-        chosen.filter_map(|event| Decisive { event, caption: None, label: None }.message());
+    };
+
+    // A lesson that was run with other settings becomes a script, and keeps its author's choice.
+    let events = script.chosen.iter().filter_map(|id| scene.causes.get(id));
+    let ids = events.filter_map(|event| Decisive { event, caption: None, label: None }.message());
     let mut all: Vec<usize> =
-        chosen.filter_map(|id| scene.messages.iter().position(|it| it.id == id)).collect();
-    if scene.lesson.omits("messages") {
-        return all;
-    }
-    // The first message that a told fault of the network stops, unless it is routine.
-    for fault in story.steps.iter().filter(|step| step.sign_kind == Some(Sign::Split)) {
-        let next = story.steps.iter().find(|step| step.at > fault.at).map_or(fault.at, |it| it.at);
-        all.extend(scene.messages.iter().position(|message| {
-            let is_lost =
-                matches!(message.fate, Fate::Lost { at, .. } if fault.at <= at && at < next);
-            is_lost && !message.routine && !scene.is_client(message.from)
-        }));
-    }
-    let occurrences = usual::occurrences(scene);
-    let mut steps: Vec<_> = story.steps.iter().collect();
-    steps.order_by(|step| -step.score);
-    for step in steps {
-        for usual in occurrences.iter().filter(|it| step.sources.contains(&it.fact.id)) {
-            let mut own = usual.messages(scene);
-            own.retain(|index| {
-                let message = &scene.messages[*index];
-                let has_lanes = scene.lesson.lists(message.from) && scene.lesson.lists(message.to);
-                has_lanes && !scene.lesson.omits(message.kind) && !all.contains(index)
-            });
-            if all.len() + own.len() <= ARROWS_MAX {
-                all.extend(own);
-            }
-        }
+        ids.filter_map(|id| scene.messages.iter().position(|message| message.id == id)).collect();
+
+    if !scene.lesson.omits("messages") {
+        all.extend(first_losses(scene, story));
+        add_usual_messages(scene, story, &mut all);
     }
     all
 }
 
-/// The indices of the messages in the figure that a step loses or holds back as they arrive.
+/// For each partition in the story, the first message of a server that it stops before the next
+/// step. Routine messages don't count.
+fn first_losses(scene: &Scene<'_>, story: &Story) -> impl Iterator<Item = usize> {
+    let partitions = story.steps.iter().filter(|step| step.sign_kind == Some(Sign::Split));
+    partitions.filter_map(|partition| {
+        let next = story.steps.iter().find(|step| step.at > partition.at)?;
+        scene.messages.iter().position(|message| {
+            let Fate::Lost { at, .. } = message.fate else { return false };
+            (partition.at..next.at).contains(&at)
+                && !message.routine
+                && !scene.is_client(message.from)
+        })
+    })
+}
+
+/// Adds the messages that usually go with each step, such as the votes for a new leader. The most
+/// important steps come first, and each gets all of its messages or none.
+fn add_usual_messages(scene: &Scene<'_>, story: &Story, all: &mut Vec<usize>) {
+    const ARROWS_MAX: usize = 30;
+    let occurrences = usual::occurrences(scene);
+    let mut steps: Vec<_> = story.steps.iter().collect();
+    steps.order_by(|step| -step.score);
+
+    for step in steps {
+        for occurrence in occurrences.iter().filter(|it| step.sources.contains(&it.fact.id)) {
+            let mut new = occurrence.messages(scene);
+            new.retain(|index| {
+                let message = &scene.messages[*index];
+                let has_lanes = scene.lesson.lists(message.from) && scene.lesson.lists(message.to);
+                has_lanes && !scene.lesson.omits(message.kind) && !all.contains(index)
+            });
+            if all.len() + new.len() <= ARROWS_MAX {
+                all.extend(new);
+            }
+        }
+    }
+}
+
+/// The messages in the figure that a step of the scenario drops or holds back as they arrive.
 fn intercepted(scene: &Scene<'_>) -> Vec<usize> {
-    let marks: Vec<Instant> = scene.steps_with(&Action::Mark).map(|step| step.at).collect();
-    let message = |event: &TraceEvent| match event.what {
-        EventKind::Held { message, .. }
-        | EventKind::Dropped { message, why: DropCause::Directed, .. } => Some(message),
-        _ => None,
-    };
-    let at_marks = scene.events().filter(|event| marks.binary_search(&event.at).is_ok());
-    let ids: Vec<EventId> = at_marks.filter_map(message).collect();
+    // Such a step leaves a mark in the trace at the moment at which it acts.
+    let step_times: Vec<Instant> = scene.steps_with(&Action::Mark).map(|step| step.at).collect();
+    let at_steps = scene.events().filter(|event| step_times.binary_search(&event.at).is_ok());
+    let ids: Vec<EventId> = at_steps
+        .filter_map(|event| match event.what {
+            EventKind::Held { message, .. }
+            | EventKind::Dropped { message, why: DropCause::Directed, .. } => Some(message),
+            _ => None,
+        })
+        .collect();
+
     let window = Window::of(scene);
-    let is_shown = |i: &usize| {
-        ids.contains(&scene.messages[*i].id) && moments_of(scene, *i).all(|at| window.holds(at))
-    };
-    (0..scene.messages.len()).filter(is_shown).collect()
+    (0..scene.messages.len())
+        .filter(|index| ids.contains(&scene.messages[*index].id))
+        .filter(|index| moments_of(scene, *index).all(|at| window.holds(at)))
+        .collect()
 }
 
-/// The indices of the operations whose end is decisive, or one of whose messages is. Without a
-/// lesson, those of the steps are.
+/// The indices of the decisive operations: those whose end a lesson lists, those that send or
+/// receive one of the decisive `messages`, and those that the steps of a script start.
 pub(super) fn ops(scene: &Scene<'_>, messages: &[usize]) -> Vec<usize> {
-    let is_decisive = |index: &usize| {
-        let op = &scene.ops[*index];
-        let is_own = |i: &usize| {
-            let ends = [scene.messages[*i].from, scene.messages[*i].to];
-            moments_of(scene, *i).zip(ends).any(|(at, node)| is_open(op, node, at))
-        };
-        op.end.is_some_and(|(_, end, _)| scene.lesson.has(end)) || messages.iter().any(is_own)
-    };
     let scripted = script::ops(scene);
-    (0..scene.ops.len()).filter(|index| is_decisive(index) || scripted.contains(index)).collect()
+    let decisive = scene.ops.iter().enumerate().filter(|(index, op)| {
+        op.end.is_some_and(|(_, end, _)| scene.lesson.has(end))
+            || messages.iter().any(|message| belongs_to(scene, *message, op))
+            || scripted.contains(index)
+    });
+    decisive.map(|(index, _)| index).collect()
 }
 
-/// True if an operation that is not decisive may have a box: its client has a lane, and its end is
-/// in the figure.
-pub(super) fn admits(scene: &Scene<'_>, window: Window, op: &Op<'_>) -> bool {
-    let is_whole = op.end.is_none_or(|(at, ..)| window.holds(at));
-    !scene.lesson.is_declared() || (is_whole && scene.lesson.lists(op.client))
+/// Returns `true` if a client sends or receives a message while it has this operation open.
+fn belongs_to(scene: &Scene<'_>, message: usize, op: &Op<'_>) -> bool {
+    let ends = [scene.messages[message].from, scene.messages[message].to];
+    moments_of(scene, message).zip(ends).any(|(at, node)| is_open(op, node, at))
 }
 
 /// True if a decisive event is at this node, or is a message from or to it.
@@ -122,7 +138,7 @@ pub(crate) fn involves(scene: &Scene<'_>, node: NodeId) -> bool {
     })
 }
 
-/// The indices of the decisive timers. Without a lesson, those that steps fire.
+/// The indices of the decisive timers. Outside a lesson, the scenario's steps fire them.
 pub(super) fn timers(scene: &Scene<'_>) -> Vec<usize> {
     if !scene.lesson.is_declared() {
         return script::timers(scene);
@@ -132,31 +148,38 @@ pub(super) fn timers(scene: &Scene<'_>) -> Vec<usize> {
 
 /// Describes each decisive event that none of the panels shows.
 pub(crate) fn missing(scene: &Scene<'_>, story: &Story, panels: &[&Chosen]) -> Vec<String> {
-    let is_told = |event: &TraceEvent| {
-        let mut steps = story.steps.iter();
-        steps.any(|step| step.tells(event) || (step.at, step.node) == (event.at, event.node))
-    };
     let mut missing = Vec::new();
     for decisive in &scene.lesson.events {
         let event = decisive.event;
-        let is_drawn = |chosen: &&Chosen| match (&event.what, decisive.message()) {
-            (_, Some(message)) => chosen.messages.iter().any(|i| scene.messages[*i].id == message),
-            (EventKind::TimerFired { .. }, _) => {
-                chosen.timers.iter().any(|i| scene.fired[*i].event == event.id)
-            }
-            (EventKind::Finished { .. }, _) => {
-                let in_streams = chosen.streams.iter().flat_map(|stream| &stream.ops);
-                let mut ends = chosen.ops.iter().chain(in_streams).map(|i| scene.ops[*i].end);
-                ends.any(|end| end.is_some_and(|(_, end, _)| end == event.id))
-            }
-            _ => chosen.shows(event.at),
-        };
-        let needs_step = decisive.caption.is_some();
-        if !panels.iter().any(is_drawn) || (needs_step && !is_told(event)) {
+        let mut steps = story.steps.iter();
+        let is_told =
+            steps.any(|step| step.tells(event) || (step.at, step.node) == (event.at, event.node));
+        let lacks_caption = decisive.caption.is_some() && !is_told;
+
+        if lacks_caption || !panels.iter().any(|chosen| is_drawn(scene, decisive, chosen)) {
             let node = event.node.map(|node| words::name(&scene.trace.node_list, node));
-            let place = node.unwrap_or_default();
-            missing.push(format!("the decisive event of {place} at {}", words::moment(event.at)));
+            let node = node.unwrap_or_default();
+            missing.push(format!("the decisive event of {node} at {}", words::moment(event.at)));
         }
     }
     missing
+}
+
+fn is_drawn(scene: &Scene<'_>, decisive: &Decisive<'_>, chosen: &Chosen) -> bool {
+    if let Some(id) = decisive.message() {
+        return chosen.messages.iter().any(|message| scene.messages[*message].id == id);
+    }
+
+    let event = decisive.event;
+    match event.what {
+        EventKind::TimerFired { .. } => {
+            chosen.timers.iter().any(|timer| scene.fired[*timer].event == event.id)
+        }
+        EventKind::Finished { .. } => {
+            let in_streams = chosen.streams.iter().flat_map(|stream| &stream.ops);
+            let mut ends = chosen.ops.iter().chain(in_streams).filter_map(|op| scene.ops[*op].end);
+            ends.any(|(_, end, _)| end == event.id)
+        }
+        _ => chosen.shows(event.at),
+    }
 }

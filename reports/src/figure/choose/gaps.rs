@@ -1,40 +1,59 @@
-//! Closes the gaps in a chain of arrows, so that no node answers what it has never received.
+//! Completes chains of arrows, so that no node seems to answer something that it never received.
 
 use crate::story::{Message, Scene, Window};
 
-/// The longest gap that is closed, and the most arrows that a figure gains.
+/// The most messages that are added to connect two arrows.
 const HOPS_MAX: usize = 3;
+/// The most messages that are added to one figure.
 const ARROWS_MAX: usize = 6;
 
-/// The messages that lead from a drawn one to another drawn one, or from a client to its reply.
-pub(super) fn hops(scene: &Scene<'_>, drawn: &[usize], window: Window) -> Vec<usize> {
-    let index_of = |message: &Message<'_>| {
-        scene.messages.binary_search_by_key(&message.id, |other| other.id).ok()
-    };
-    let has_room = |message: &Message<'_>| {
-        let has_lanes = scene.lesson.lists(message.from) && scene.lesson.lists(message.to);
-        let is_omitted = scene.lesson.omits(message.kind);
-        has_lanes && !is_omitted && !message.routine && window.holds(message.sent_at)
-    };
-    let has_requests = !scene.lesson.omits("messages");
+/// Returns the messages that lead from one `drawn` message to another, or from a client's request
+/// to its drawn reply.
+pub(super) fn missing_hops(scene: &Scene<'_>, drawn: &[usize], window: Window) -> Vec<usize> {
     let mut missing = Vec::new();
-    // A reply that becomes the second head of its request would lose its label.
-    let has_no_label = |message: &&Message<'_>| scene.lesson.label_of_message(message.id).is_none();
-    for last in drawn.iter().map(|index| &scene.messages[*index]).filter(has_no_label) {
-        let causes = std::iter::successors(scene.received(last.id), |hop| scene.received(hop.id));
-        let mut gap = Vec::new();
-        for hop in causes.take(HOPS_MAX + 1).take_while(|hop| has_room(hop)) {
-            let Some(index) = index_of(hop) else { break };
-            let is_drawn = drawn.contains(&index) || missing.contains(&index);
-            gap.extend((!is_drawn).then_some(index));
-            let is_request = hop.from == last.to && scene.is_client(hop.from) && has_requests;
-            if is_drawn || is_request {
-                if missing.len() + gap.len() <= ARROWS_MAX {
-                    missing.append(&mut gap);
-                }
-                break;
-            }
+    for last in drawn.iter().map(|index| &scene.messages[*index]) {
+        // With its request, a reply can become the second head of one arrow, and lose its label.
+        if scene.lesson.label_of_message(last.id).is_some() {
+            continue;
+        }
+
+        let known = [drawn, &missing].concat();
+        let hops = hops_before(scene, last, &known, window).unwrap_or_default();
+        if missing.len() + hops.len() <= ARROWS_MAX {
+            missing.extend(hops);
         }
     }
     missing
+}
+
+/// Follows the causes of a message back to a `known` one, or to the request that it answers.
+/// Returns `None` if that is too far, or if a message on the way can't be drawn.
+fn hops_before(
+    scene: &Scene<'_>,
+    last: &Message<'_>,
+    known: &[usize],
+    window: Window,
+) -> Option<Vec<usize>> {
+    let causes = std::iter::successors(scene.received(last.id), |hop| scene.received(hop.id));
+    let mut hops = Vec::new();
+
+    for hop in causes.take(HOPS_MAX + 1).take_while(|hop| can_draw(scene, hop, window)) {
+        let index = scene.messages.binary_search_by_key(&hop.id, |message| message.id).ok()?;
+        if known.contains(&index) {
+            return Some(hops);
+        }
+
+        hops.push(index);
+        let is_request = hop.from == last.to && scene.is_client(hop.from);
+        if is_request && !scene.lesson.omits("messages") {
+            return Some(hops);
+        }
+    }
+    None
+}
+
+fn can_draw(scene: &Scene<'_>, message: &Message<'_>, window: Window) -> bool {
+    let has_lanes = scene.lesson.lists(message.from) && scene.lesson.lists(message.to);
+    let is_omitted = scene.lesson.omits(message.kind);
+    has_lanes && !is_omitted && !message.routine && window.holds(message.sent_at)
 }

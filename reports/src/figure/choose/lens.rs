@@ -9,39 +9,50 @@ use crate::story::{Scene, Story, StoryStep, Window, before};
 
 /// The minimum number of steps in a lens.
 const STEPS_MIN: usize = 3;
-/// The minimum factor by which a lens enlarges.
+/// A lens must enlarge its part at least this many times.
 const FACTOR_MIN: u64 = 4;
+/// It may enlarge less if it shows the violation.
+const FACTOR_WITH_VIOLATION: u64 = 3;
+/// Or if it shows an election, because that is mostly a wait, which the lens compresses.
+const FACTOR_WITH_ELECTION: u64 = 2;
+/// The margin on each side of the steps is a twelfth of their time, or room for four messages.
+const LENGTH_PER_MARGIN: u64 = 12;
+const MESSAGES_PER_MARGIN: u64 = 4;
+const MARGIN_MIN: Duration = Duration::millis(1);
 
-/// The shortest part with the most steps. Its margins have room for messages with this delay.
+/// Returns the shortest part with the most steps. `delay` is that of a usual message.
 pub(crate) fn find(scene: &Scene<'_>, story: &Story, whole: &Chosen, delay: u64) -> Option<Window> {
-    // A lens that includes the violation may enlarge less.
-    let longest = |part: Window| {
-        let has_violation =
-            scene.failure.or(scene.violation).is_some_and(|event| part.holds(event.at));
-        (whole.to - whole.from).as_nanos() / (FACTOR_MIN - u64::from(has_violation))
-    };
-    let steps: Vec<_> = story
-        .steps
-        .iter()
-        .filter(|step| step.sign.is_none() && !step.node.is_some_and(|id| scene.is_client(id)))
-        .collect();
-    let runs = (STEPS_MIN..=steps.len()).flat_map(|n| steps.windows(n));
-    let parts = runs.filter_map(|run| {
-        let first = run[0];
-        let last = run[run.len() - 1];
+    let steps = story.steps.iter().filter(|step| step.sign.is_none());
+    let steps: Vec<_> = steps.filter(|it| !it.node.is_some_and(|id| scene.is_client(id))).collect();
+    let for_messages = MESSAGES_PER_MARGIN * delay;
+
+    let sequences = (STEPS_MIN..=steps.len()).flat_map(|count| steps.windows(count));
+    let parts = sequences.filter_map(|sequence| {
+        let [first, .., last] = sequence else { return None };
         let part = Window { from: first.at, to: last.at };
-        // Most of an election is a wait, which the lens compresses.
-        let is_election =
-            becomes(scene, first, RoleClass::Candidate) && becomes(scene, last, RoleClass::Leader);
-        let longest = if is_election { whole.window().nanos() / 2 } else { longest(part) };
-        (part.nanos() + 8 * delay <= longest).then_some((run.len(), part))
+        let length_max = whole.window().nanos() / required_factor(scene, first, last);
+        (part.nanos() + 2 * for_messages <= length_max).then_some((sequence.len(), part))
     });
     let (_, part) = parts.min_by_key(|(steps, part)| (Reverse(*steps), part.nanos()))?;
-    let margin = Duration::nanos((part.nanos() / 12).max(4 * delay).max(1_000_000));
+
+    let margin =
+        Duration::nanos(for_messages.max(part.nanos() / LENGTH_PER_MARGIN)).max(MARGIN_MIN);
     Some(Window {
         from: before(part.from, margin).max(whole.from),
         to: (part.to + margin).min(whole.to),
     })
+}
+
+/// How much a lens from one step to another must enlarge to be worth its space.
+fn required_factor(scene: &Scene<'_>, first: &StoryStep, last: &StoryStep) -> u64 {
+    let violation = scene.failure.or(scene.violation);
+    if becomes(scene, first, RoleClass::Candidate) && becomes(scene, last, RoleClass::Leader) {
+        FACTOR_WITH_ELECTION
+    } else if violation.is_some_and(|event| (first.at..=last.at).contains(&event.at)) {
+        FACTOR_WITH_VIOLATION
+    } else {
+        FACTOR_MIN
+    }
 }
 
 /// True if the node of a step gets a role of this class in it.

@@ -4,8 +4,14 @@ use std::collections::BTreeMap;
 
 use sim_engine::{EventId, Instant, NodeId};
 
+use super::bursts::HIDDEN;
 use crate::sort::Sort;
-use crate::story::{Fate, Scene, Window};
+use crate::story::{Fate, Message, Scene, Window};
+
+/// The score that a round needs to be drawn.
+pub(super) const SCORE_MIN: i32 = 35;
+/// The score of a round that should still be drawn on a crowded page.
+pub(super) const SCORE_HIGH: i32 = 2 * SCORE_MIN;
 
 /// A routine round that represents the later ones.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,12 +40,38 @@ pub(super) struct Round {
     pub(super) is_told_loss: bool,
 }
 
-/// The times of a message on the axis.
+impl Round {
+    pub(super) fn first<'s, 'a>(&self, scene: &'s Scene<'a>) -> &'s Message<'a> {
+        &scene.messages[self.messages[0]]
+    }
+
+    pub(super) fn all<'s, 'a>(
+        &self,
+        scene: &'s Scene<'a>,
+    ) -> impl Iterator<Item = &'s Message<'a>> {
+        self.messages.iter().map(|index| &scene.messages[*index])
+    }
+
+    pub(super) fn is_with_client(&self, scene: &Scene<'_>) -> bool {
+        scene.is_client(self.sender) || scene.is_client(self.first(scene).to)
+    }
+
+    pub(super) fn raise_to(&mut self, score: i32) {
+        self.score = self.score.max(score);
+    }
+
+    pub(super) const fn hide(&mut self) {
+        self.score = 0;
+    }
+}
+
+/// The times at which the message with this index is sent, and arrives or is lost.
 pub(crate) fn moments_of(scene: &Scene<'_>, i: usize) -> impl Iterator<Item = Instant> + use<> {
     let message = &scene.messages[i];
     [Some(message.sent_at), message.fate.at()].into_iter().flatten()
 }
 
+/// Groups the messages in a window into rounds, in the order of time.
 pub(super) fn rounds_of(
     scene: &Scene<'_>,
     window: Window,
@@ -50,8 +82,9 @@ pub(super) fn rounds_of(
     let is_cut = window.to < scene.trace.end;
     let is_shown = |i: usize| moments_of(scene, i).all(|at| window.holds(at) || !is_cut);
     let messages = messages.filter(|(i, message)| {
-        window.holds(message.sent_at) && is_shown(*i) && bursts.get(&message.id) != Some(&0)
+        window.holds(message.sent_at) && is_shown(*i) && bursts.get(&message.id) != Some(&HIDDEN)
     });
+
     let key = |i: &usize| {
         let message = &scene.messages[*i];
         (message.sent_at, message.from, message.kind, message.routine)
@@ -64,6 +97,7 @@ pub(super) fn rounds_of(
     for together in indices.chunk_by_mut(is_together).filter(|together| together.len() > 1) {
         together.order_by(key);
     }
+
     let mut rounds = Vec::new();
     for round in indices.chunk_by(|a, b| key(a) == key(b)) {
         let message = &scene.messages[round[0]];
@@ -78,6 +112,7 @@ pub(super) fn rounds_of(
             is_told_loss: false,
         });
     }
+
     // Simultaneous rounds are not ordered by the names of their kinds: those with an epoch come
     // first, then those that were sent first.
     rounds.order_by(|round| (round.at, round.sender, round.epoch.is_none(), round.messages[0]));
@@ -91,12 +126,12 @@ pub(super) fn fold_routine(scene: &Scene<'_>, rounds: &[Round]) -> Vec<Fold> {
         let known = folds.iter_mut().find(|(epoch, fold)| {
             *epoch == round.epoch && fold.sender == round.sender && fold.kind == round.kind
         });
-        let arrived =
-            round.messages.iter().all(|i| matches!(scene.messages[*i].fate, Fate::Arrived { .. }));
+        let arrived = round.all(scene).all(|message| matches!(message.fate, Fate::Arrived { .. }));
+
         if let Some((_, fold)) = known {
             fold.rounds.push(round.at);
         } else if arrived {
-            let label = scene.messages[round.messages[0]].label;
+            let label = round.first(scene).label;
             let word = if label.is_empty() { round.kind } else { label };
             let fold = Fold {
                 sender: round.sender,

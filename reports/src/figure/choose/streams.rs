@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use sim_engine::{Ending, EventKind, Meaning, NodeId, Operation, TraceEvent, VecMap};
 
-use super::pick::is_open;
+use super::is_open;
 use crate::report::violations;
 use crate::story::{Op, Scene, Window};
 
@@ -14,6 +14,8 @@ const OPS_MIN: usize = 9;
 const CLIENTS_MAX: usize = 2;
 /// A client whose outcomes change more often than this has no streams.
 const STREAMS_MAX: usize = 24;
+/// Two successful operations are in different streams if they span a sixth of the figure.
+const WINDOW_PER_PAUSE: u64 = 6;
 
 /// The common outcome of the operations of a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,41 +39,50 @@ pub(crate) struct Stream {
 /// The streams of the first clients; none if operations are few, or if single ones explain a
 /// violation.
 pub(super) fn find(scene: &Scene<'_>, window: Window) -> Vec<Stream> {
+    // The indices of the finished operations of each client.
     let mut by_client: VecMap<NodeId, Vec<usize>> = VecMap::new();
-    let is_shown = |op: &Op<'_>| window.holds(op.from) && scene.lesson.lists(op.client);
-    for (i, op) in scene.ops.iter().enumerate().filter(|(_, op)| is_shown(op)) {
-        by_client.entry(op.client).or_default().extend(op.end.map(|_| i));
+    for (index, op) in scene.ops.iter().enumerate() {
+        if window.holds(op.from) && scene.lesson.lists(op.client) {
+            by_client.entry(op.client).or_default().extend(op.end.map(|_| index));
+        }
     }
+
     let mut witnesses = scene.chain.witness.iter().filter_map(|id| scene.causes.get(id)?.node);
-    if by_client.values().all(|ops| ops.len() < OPS_MIN) || witnesses.any(|id| scene.is_client(id))
-    {
+    let are_few = by_client.values().all(|ops| ops.len() < OPS_MIN);
+    if are_few || witnesses.any(|id| scene.is_client(id)) {
         return Vec::new();
     }
+
     let lost = lost_writes(scene);
-    let outcome = |i: usize| match scene.ops[i].end {
-        _ if lost.contains(&i) => Outcome::Lost,
+    let of_clients = by_client.values().map(|ops| split(scene, ops, &lost, window));
+    of_clients.filter(|streams| streams.len() <= STREAMS_MAX).take(CLIENTS_MAX).flatten().collect()
+}
+
+/// Splits the operations of one client wherever the outcome changes or the client has to wait.
+fn split(scene: &Scene<'_>, ops: &[usize], lost: &BTreeSet<usize>, window: Window) -> Vec<Stream> {
+    let groups = ops.chunk_by(|&earlier, &later| {
+        let outcome = outcome_of(scene, earlier, lost);
+        let start = scene.ops[earlier].from;
+        let length = scene.ops[later].end.map_or(0, |(end, ..)| end.since(start).as_nanos());
+        let has_pause = outcome == Outcome::Ok && length >= window.nanos() / WINDOW_PER_PAUSE;
+        outcome == outcome_of(scene, later, lost) && !has_pause
+    });
+
+    let streams = groups.map(|ops| Stream {
+        client: scene.ops[ops[0]].client,
+        ops: ops.to_vec(),
+        outcome: outcome_of(scene, ops[0], lost),
+    });
+    streams.collect()
+}
+
+fn outcome_of(scene: &Scene<'_>, op: usize, lost: &BTreeSet<usize>) -> Outcome {
+    match scene.ops[op].end {
+        _ if lost.contains(&op) => Outcome::Lost,
         Some((.., Ending::Ok(_))) => Outcome::Ok,
         Some((.., Ending::Failed(why))) => Outcome::Failed(why),
         Some((.., Ending::Unknown(_))) | None => Outcome::Unknown,
-    };
-    // A slow operation or a pause of the client interrupts a stream.
-    let continues = |a: &usize, b: &usize| {
-        let length =
-            scene.ops[*b].end.map_or(0, |(at, ..)| at.since(scene.ops[*a].from).as_nanos());
-        outcome(*a) == outcome(*b) && (outcome(*a) != Outcome::Ok || length < window.nanos() / 6)
-    };
-    let streams = by_client
-        .iter()
-        .filter(|(_, ops)| ops.chunk_by(continues).count() <= STREAMS_MAX)
-        .take(CLIENTS_MAX)
-        .flat_map(|(client, ops)| {
-            ops.chunk_by(continues).map(|ops| Stream {
-                client: *client,
-                ops: ops.to_vec(),
-                outcome: outcome(ops[0]),
-            })
-        });
-    streams.collect()
+    }
 }
 
 /// The node whose reply completed an operation.
@@ -90,16 +101,20 @@ pub(crate) fn lost_writes(scene: &Scene<'_>) -> BTreeSet<usize> {
     if !lost.is_empty() {
         return lost;
     }
+
     // The loss need not be the violation that the figure explains.
     violations(scene.trace).flat_map(|(event, _)| witnessed_writes(scene, event)).collect()
 }
 
-/// The writes of the witnesses of a violation, alone or with the later ones of the same server:
-/// whichever are exactly as many as the violation counts as lost.
+/// Guesses the lost writes of a violation that only gives their number and a few witnesses.
+///
+/// Either the witnesses are all of them, or each is the first of a series that went to the same
+/// server. A guess only counts if it has exactly the right number of writes.
 fn witnessed_writes(scene: &Scene<'_>, violation: &TraceEvent) -> BTreeSet<usize> {
     let EventKind::Violated { witness, .. } = &violation.what else { return BTreeSet::new() };
     let mut witnessed = BTreeSet::<usize>::new();
     let mut with_later = BTreeSet::new();
+
     for request in witness.iter().filter_map(|id| scene.received(*id)) {
         let ops = scene.ops.iter().enumerate().filter(|(_, op)| {
             op.client == request.from
@@ -108,10 +123,12 @@ fn witnessed_writes(scene: &Scene<'_>, violation: &TraceEvent) -> BTreeSet<usize
         });
         let ops = ops.skip_while(|(_, op)| !is_open(op, request.from, request.sent_at));
         let ops = ops.take_while(|(_, op)| server_of(scene, op) == Some(request.to));
+
         let indices: Vec<usize> = ops.map(|(i, _)| i).collect();
         witnessed.extend(indices.first());
         with_later.extend(indices);
     }
+
     let is_counted = |lost: &BTreeSet<usize>| {
         let count = Meaning::LostWrites(u64::try_from(lost.len()).unwrap_or(u64::MAX));
         scene.trace.meanings(violation).contains(&count)

@@ -2,74 +2,73 @@
 
 use std::collections::BTreeSet;
 
-use sim_engine::{Duration, EventId, How, Meaning, NodeId, VecMap};
+use sim_engine::{Duration, How, Meaning, NodeId, VecMap};
 
-use super::pick;
+use super::scores::causes_of;
 use crate::sort::{IntoSet, Sort};
 use crate::story::{Fired, Scene, Story};
 
-/// Fired timers that led to a step of the story or to the violation.
-pub(super) fn timers_of(scene: &Scene<'_>, story: &Story) -> Vec<usize> {
-    const TIMERS_MAX: usize = 3;
-    let causes = |most: usize| -> BTreeSet<EventId> {
-        let steps = story.steps.iter().filter(|step| !step.is_ending());
-        let causes =
-            steps.flat_map(|step| pick::causes_of(scene, step.event).into_iter().take(most));
-        causes.map(|(id, _)| id).into_set()
-    };
-    let direct = causes(1);
-    let indirect = causes(usize::MAX);
-    let clocks = clocks_of(scene);
-    let fired = scene.fired.iter().enumerate().filter(|(i, _)| !clocks.contains(i));
-    let fired =
-        fired.filter(|(_, fired)| !scene.meanings(fired.event).contains(&Meaning::Workload));
-    // A timer that the scenario fires immediately has no length.
-    let has_length = |fired: &Fired| fired.waited >= Duration::millis(1);
-    let on_chain = |fired: &Fired| {
-        scene.chain.links.iter().any(|link| link.how == How::Timer && link.to == fired.event)
-    };
-    let is_shown = |fired: &Fired, causes: &BTreeSet<EventId>| {
-        has_length(fired) && causes.contains(&fired.event) && !scene.is_client(fired.node)
-    };
-    let mut shown: Vec<usize> = fired
-        .clone()
-        .filter(|(_, fired)| has_length(fired) && on_chain(fired))
-        .map(|(i, _)| i)
-        .collect();
-    // Direct causes of steps first, then timers that changed the state of their node.
-    let has_changed_state = |fired: &Fired| {
-        scene.states.iter().any(|state| state.node == fired.node && state.from == fired.at)
-    };
-    for (causes, is_direct) in [(&direct, true), (&indirect, false)] {
-        let more = fired.clone().filter(|(i, fired)| {
-            is_shown(fired, causes) && !shown.contains(i) && (is_direct || has_changed_state(fired))
-        });
-        let more = more.map(|(i, _)| i).take(TIMERS_MAX.saturating_sub(shown.len()));
-        let more: Vec<usize> = more.collect();
-        shown.extend(more);
+/// Timers that only lead to steps are added until the figure has this many.
+const TIMERS_MAX: usize = 3;
+/// A timer that a scenario fires at once is shorter than this, and has no length to draw.
+const LENGTH_MIN: Duration = Duration::millis(1);
+
+/// Returns the indices of the timers that have led to the violation or to a step of the story.
+pub(super) fn relevant(scene: &Scene<'_>, story: &Story) -> Vec<usize> {
+    let periodic = periodic_timers(scene);
+    let candidates = scene.fired.iter().enumerate().filter(|(index, fired)| {
+        let is_workload = scene.meanings(fired.event).contains(&Meaning::Workload);
+        fired.waited >= LENGTH_MIN && !periodic.contains(index) && !is_workload
+    });
+
+    let on_chain = candidates.clone().filter(|(_, fired)| leads_to_violation(scene, fired));
+    let mut shown: Vec<usize> = on_chain.map(|(index, _)| index).collect();
+
+    // The direct causes of steps come next, and then the earlier ones that have changed a role.
+    let steps = story.steps.iter().filter(|step| !step.is_ending());
+    let direct = steps.clone().filter_map(|step| causes_of(scene, step.event).next()).into_set();
+    let indirect = steps.flat_map(|step| causes_of(scene, step.event)).into_set();
+    let of_servers = candidates.filter(|(_, fired)| !scene.is_client(fired.node));
+    let first = of_servers.clone().filter(|(_, fired)| direct.contains(&fired.event));
+    let second = of_servers
+        .filter(|(_, fired)| indirect.contains(&fired.event) && changes_role(scene, fired));
+
+    for (index, _) in first.chain(second) {
+        if shown.len() < TIMERS_MAX && !shown.contains(&index) {
+            shown.push(index);
+        }
     }
     shown.order();
     shown
 }
 
-/// Periodic timers: those that are set again for the same length whenever they fire, and those
-/// that fire very often.
-fn clocks_of(scene: &Scene<'_>) -> BTreeSet<usize> {
-    const TICKS_MIN: usize = 4;
+fn leads_to_violation(scene: &Scene<'_>, fired: &Fired) -> bool {
+    scene.chain.links.iter().any(|link| link.how == How::Timer && link.to == fired.event)
+}
+
+fn changes_role(scene: &Scene<'_>, fired: &Fired) -> bool {
+    scene.states.iter().any(|state| state.node == fired.node && state.from == fired.at)
+}
+
+/// The indices of the periodic timers: those that are set again for the same length whenever they
+/// fire, and those that fire very often.
+fn periodic_timers(scene: &Scene<'_>) -> BTreeSet<usize> {
+    const IN_A_ROW_MIN: usize = 4;
     const OFTEN: usize = 20;
+
     let mut by_timer: VecMap<(NodeId, &str), Vec<usize>> = VecMap::new();
-    for (i, fired) in scene.fired.iter().enumerate() {
-        by_timer.entry((fired.node, fired.timer)).or_default().push(i);
+    for (index, fired) in scene.fired.iter().enumerate() {
+        by_timer.entry((fired.node, fired.timer)).or_default().push(index);
     }
-    let follows = |a: &usize, b: &usize| {
-        let a = &scene.fired[*a];
-        let b = &scene.fired[*b];
-        a.waited == b.waited && b.at - a.at == b.waited
-    };
-    let mut clocks = BTreeSet::new();
+
+    let mut periodic = BTreeSet::new();
     for all in by_timer.into_values() {
-        let runs = all.chunk_by(follows).filter(|run| run.len() >= TICKS_MIN || all.len() >= OFTEN);
-        clocks.extend(runs.flatten());
+        let series = all.chunk_by(|earlier, later| {
+            let [earlier, later] = [earlier, later].map(|index| &scene.fired[*index]);
+            earlier.waited == later.waited && later.at - earlier.at == later.waited
+        });
+        let long = series.filter(|series| series.len() >= IN_A_ROW_MIN || all.len() >= OFTEN);
+        periodic.extend(long.flatten());
     }
-    clocks
+    periodic
 }

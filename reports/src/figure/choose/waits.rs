@@ -1,9 +1,12 @@
-//! Waits: long intervals that end in a change of role.
+//! Finds the *waits* that a figure measures with a labeled line, such as "1.2 s until n3 is leader".
+//!
+//! Most waits begin when a fault begins or ends, and last until a node changes its role.
 
 use std::collections::BTreeSet;
 
 use sim_engine::{
-    Action, EventKind, FaultView, Instant, Meaning, NodeId, RoleClass, Selector, TraceEvent, VecMap,
+    Action, EventKind, FaultView, Instant, Meaning, NodeId, RoleClass, Selector, Standing,
+    TraceEvent, VecMap,
 };
 
 use super::Chosen;
@@ -13,6 +16,32 @@ use crate::words;
 
 /// The minimum length of a wait in nanoseconds.
 const NANOS_MIN: u64 = 400_000_000;
+/// Two waits end almost together if their lengths differ by less than a twentieth.
+const LENGTH_PER_TOLERANCE: u64 = 20;
+
+/// The changes of role that end a wait, the most important one first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Change {
+    Promotion,
+    Demotion,
+    CandidacyOrDecision,
+}
+
+impl Change {
+    fn between(old: Standing, new: Standing) -> Option<Self> {
+        // The work of a client begins and ends independently of faults.
+        if old.role == new.role || [old.class, new.class].contains(&RoleClass::Client) {
+            return None;
+        }
+
+        match (old.leads, new.leads, new.class) {
+            (false, true, _) => Some(Self::Promotion),
+            (true, false, _) => Some(Self::Demotion),
+            (.., RoleClass::Candidate | RoleClass::Decided) => Some(Self::CandidacyOrDecision),
+            _ => None,
+        }
+    }
+}
 
 /// An interval with its label, on the lane of a node.
 pub(crate) struct Wait {
@@ -29,6 +58,8 @@ pub(crate) struct Wait {
 pub(crate) fn find(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Wait> {
     let mut waits: Vec<Wait> = two_leaders(scene).into_iter().chain(after_faults(scene)).collect();
     waits.retain(|Wait { span, .. }| span.nanos() >= NANOS_MIN && !scene.lesson.omits("waits"));
+
+    // The waits that a lesson asks for come first, however short they are.
     let decisive = scene.lesson.measures.iter().filter_map(|measure| {
         let span = Window { from: measure.since, to: measure.event.at };
         let words = measure.text.to_owned();
@@ -36,6 +67,7 @@ pub(crate) fn find(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Wait> {
         Some(Wait { node: measure.event.node?, span, words, short, is_decisive: true })
     });
     waits.splice(..0, decisive);
+
     waits.retain(|Wait { span, .. }| chosen.shows(span.from) && chosen.shows(span.to));
     waits
 }
@@ -48,8 +80,13 @@ fn wait(state: &StateSpan, span: Window, what: &str, short: Option<&str>) -> Wai
 }
 
 /// Describes the change of role that ends a wait, with a short form if there is one.
-fn until(scene: &Scene<'_>, old: &StateSpan, new: &StateSpan) -> (String, Option<&'static str>) {
+fn words_of_change(
+    scene: &Scene<'_>,
+    old: &StateSpan,
+    new: &StateSpan,
+) -> (String, Option<&'static str>) {
     let name = words::name(&scene.trace.node_list, new.node);
+
     // A lock is acquired and released, not taken over.
     let is_leader = |state: &StateSpan| state.is_leader() && !state.means(&Meaning::HoldsLock);
     if is_leader(new) {
@@ -67,23 +104,25 @@ fn until(scene: &Scene<'_>, old: &StateSpan, new: &StateSpan) -> (String, Option
     }
 }
 
-/// The first interval in which a node leads beside the only earlier leader.
+/// The first time after a fault during which a new leader exists beside the only earlier one.
 fn two_leaders(scene: &Scene<'_>) -> Option<Wait> {
-    let leaders = scene.states.iter().filter(|state| state.standing.leads);
     let fault = scene.first_fault()?;
-    if scene.first_epochs.is_some() {
+    let has_leader_per_shard = scene.first_epochs.is_some();
+    if has_leader_per_shard {
         return None;
     }
-    leaders
-        .clone()
-        .filter(|new| new.from > fault && new.standing.class == RoleClass::Leader)
-        .find_map(|new| {
-            let mut others = leaders.clone().filter(|old| old.from < new.from && new.from < old.to);
-            let old = others.next().filter(|old| old.standing.role == new.standing.role)?;
-            let span = Window { from: new.from, to: old.to };
-            (others.next().is_none() && old.to < new.to)
-                .then(|| wait(new, span, &format!("with {}", words::two(new.standing.role)), None))
-        })
+
+    let leaders = scene.states.iter().filter(|state| state.standing.leads);
+    let mut new_leaders =
+        leaders.clone().filter(|new| new.from > fault && new.standing.class == RoleClass::Leader);
+    new_leaders.find_map(|new| {
+        let mut others = leaders.clone().filter(|old| old.from < new.from && new.from < old.to);
+        let (Some(old), None) = (others.next(), others.next()) else { return None };
+
+        let gives_way = old.standing.role == new.standing.role && old.to < new.to;
+        let span = Window { from: new.from, to: old.to };
+        gives_way.then(|| wait(new, span, &format!("with {}", words::two(new.standing.role)), None))
+    })
 }
 
 /// True if the causes of a state lead back to an operation that a client began after `fault`.
@@ -101,61 +140,73 @@ fn follows_later_operation(scene: &Scene<'_>, state: &StateSpan, fault: Instant)
     false
 }
 
-/// From the begin or end of each fault to the first suspicion, promotion, demotion and decision.
+/// The waits from the start or end of each fault until the first [`Change`] of each kind.
 fn after_faults(scene: &Scene<'_>) -> Vec<Wait> {
-    // No server waits because a client has failed, unless clients hold locks.
+    let edges = edges_of_faults(scene);
+    // `steps_with` only compares the kind of action, so any node will do.
+    let any_command = Action::Admin { nodes: Selector::Node(NodeId::new(0)), command: () };
+    let command_times = scene.steps_with(&any_command).map(|event| event.at).into_set();
+
+    let mut previous_states = VecMap::new();
+    let mut waits = VecMap::new();
+    for new in scene.states.iter().filter(|state| state.from < state.to) {
+        let Some(old) = previous_states.insert(new.node, new) else { continue };
+        let Some(change) = Change::between(old.standing, new.standing) else { continue };
+        let Some(&from) = edges.range(..=new.from).next_back() else { continue };
+
+        // A change that follows a later command hasn't waited since the fault.
+        let last_command = command_times.range(..=new.from).next_back();
+        if last_command.is_none_or(|at| *at <= from) {
+            // An entry without a wait also keeps out the later changes of this kind.
+            waits
+                .entry((change, from))
+                .or_insert_with(|| wait_for(scene, change, from, [old, new]));
+        }
+    }
+    without_near_duplicates(waits.into_values().flatten())
+}
+
+/// The times at which a fault begins or ends. Faults of clients only count if clients hold locks,
+/// because otherwise no server waits for them.
+fn edges_of_faults(scene: &Scene<'_>) -> BTreeSet<Instant> {
     let has_locks = scene.states.iter().any(|state| state.means(&Meaning::HoldsLock));
-    let matters = |node: NodeId| has_locks || !scene.is_client(node);
     let faults = scene.conditions.iter().filter(|fault| match fault.view {
-        FaultView::Node { node, .. } => matters(*node),
+        FaultView::Node { node, .. } => has_locks || !scene.is_client(*node),
         _ => true,
     });
-    let downs = scene.downs.iter().filter(|down| matters(down.node));
-    let edges = faults.flat_map(|fault| [Some(fault.from), fault.to]);
-    let edges = edges.chain(downs.flat_map(|down| [Some(down.from), down.to]));
-    let edges: BTreeSet<Instant> = edges.flatten().into_set();
-    let any_command = Action::Admin { nodes: Selector::Node(NodeId::new(0)), command: () };
-    let commands: BTreeSet<Instant> =
-        scene.steps_with(&any_command).map(|event| event.at).into_set();
-    let mut latest = VecMap::new();
-    let mut waits = VecMap::new();
-    for state in scene.states.iter().filter(|state| state.from < state.to) {
-        let Some(earlier) = latest.insert(state.node, state) else { continue };
-        let old = earlier.standing;
-        let Some(from) = edges.range(..=state.from).next_back().copied() else { continue };
-        let rank = match (old.leads, state.standing.leads, state.standing.class) {
-            _ if old.role == state.standing.role => continue,
-            // A change that follows a later command has not waited since the fault.
-            _ if commands.range(..=state.from).next_back() > Some(&from) => continue,
-            // The work of a client begins and ends independently of faults.
-            _ if [old.class, state.standing.class].contains(&RoleClass::Client) => continue,
-            (false, true, _) => 0,
-            (true, false, _) => 1,
-            (.., RoleClass::Candidate | RoleClass::Decided) => 2,
-            _ => continue,
-        };
-        waits.entry((rank, from)).or_insert_with(|| {
-            // A transaction that begins after the fault has not waited since then. The empty entry
-            // also keeps out its later changes.
-            let is_about_leader = rank < 2 || state.means(&Meaning::Campaigns);
-            let is_requested = |it: &StateSpan| follows_later_operation(scene, it, from);
-            if !is_about_leader && (is_requested(state) || is_requested(earlier)) {
-                return None;
-            }
+    let crashes = scene.downs.iter().filter(|down| has_locks || !scene.is_client(down.node));
 
-            let (what, short) = until(scene, earlier, state);
-            Some(wait(state, Window { from, to: state.from }, &what, short))
-        });
+    let edges = faults.flat_map(|fault| [Some(fault.from), fault.to]);
+    edges.chain(crashes.flat_map(|down| [Some(down.from), down.to])).flatten().into_set()
+}
+
+/// The wait from a fault until a node changes from one state to another.
+fn wait_for(
+    scene: &Scene<'_>,
+    change: Change,
+    fault: Instant,
+    [old, new]: [&StateSpan; 2],
+) -> Option<Wait> {
+    // A transaction that a client begins after the fault hasn't waited since then.
+    let is_about_leader = change != Change::CandidacyOrDecision || new.means(&Meaning::Campaigns);
+    if !is_about_leader && [new, old].iter().any(|it| follows_later_operation(scene, it, fault)) {
+        return None;
     }
-    // Of two waits that end almost together, the more important one is enough.
+
+    let (what, short) = words_of_change(scene, old, new);
+    Some(wait(new, Window { from: fault, to: new.from }, &what, short))
+}
+
+/// Of two waits that begin together and end almost together, keeps only the first.
+fn without_near_duplicates(waits: impl Iterator<Item = Wait>) -> Vec<Wait> {
     let mut distinct: Vec<Wait> = Vec::new();
-    for wait in waits.into_values().flatten() {
-        let from = wait.span.from;
-        let nanos = wait.span.nanos();
-        if !distinct
-            .iter()
-            .any(|Wait { span, .. }| span.from == from && span.nanos().abs_diff(nanos) < nanos / 20)
-        {
+    for wait in waits {
+        let length = wait.span.nanos();
+        let is_duplicate = distinct.iter().any(|Wait { span, .. }| {
+            span.from == wait.span.from
+                && span.nanos().abs_diff(length) < length / LENGTH_PER_TOLERANCE
+        });
+        if !is_duplicate {
             distinct.push(wait);
         }
     }

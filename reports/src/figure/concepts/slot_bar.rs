@@ -1,4 +1,10 @@
-//! The ranges of slots with their owners: one bar for each phase.
+//! Shows who owns each range of slots, with one bar for each phase of a run.
+//!
+//! ```text
+//! slots     0–5460     5461–8191    8192–16383
+//! before  [ redis1 ] [  redis2  ] [   redis2   ]
+//! after   [ redis1 ] [  redis3  ] [   redis2   ]
+//! ```
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -12,8 +18,20 @@ use crate::story::Scene;
 use crate::svg::sketch::{Sketch, Style};
 use crate::svg::{Font, Px, Rect, Token, clamp_px, cut};
 
+/// The middle of the headings of the columns, and the top of the first bar.
+const HEADINGS_Y: Px = 80;
 const TOP: Px = 220;
 const BAR_HEIGHT: Px = 320;
+const BAR_GAP: Px = 120;
+/// The room for the line below a bar that says where the keys are.
+const KEYS_HEIGHT: Px = 170;
+/// The part of the gap below the last bar that the sketch doesn't need.
+const UNUSED_BELOW: Px = 80;
+
+const COLUMN_GAP: Px = 30;
+/// A column is at least this much wider than its widest text.
+const COLUMN_PADDING: Px = 160;
+const CORNER_WIDTH: Px = HEADING_WIDTH - 50;
 /// Of more keys, the nodes may have named only some.
 const KEYS_MAX: usize = 32;
 const NAME: Font = Font::CELL;
@@ -35,37 +53,44 @@ struct Cell {
     target: Option<NodeId>,
 }
 
+/// Draws the bars. Returns `None` if the ranges never change, or if they don't fit the width.
 pub(super) fn sketch(scene: &Scene<'_>, phases: &[Phase<'_>], width: Px) -> Option<Sketch> {
-    let space = &phases[0].at_end;
-    if phases.iter().any(|phase| phase.at_end.last() != space.last()) || !is_recut(scene, phases) {
+    let first = &phases[0].at_end;
+    let is_one_space = phases.iter().all(|phase| phase.at_end.last() == first.last());
+    if !is_one_space || !(do_ranges_change(scene, phases) || has_unowned_range(first)) {
         return None;
     }
     let columns = columns(scene, phases, width)?;
+    let changing: Vec<_> = columns.iter().filter(|column| column.changes()).collect();
+
     let mut sketch = Sketch::default();
-    sketch.write(&cut(space.label(), REMARK.font, HEADING_WIDTH - 50), (0, 80), REMARK);
+    sketch.write(&cut(first.label(), REMARK.font, CORNER_WIDTH), (0, HEADINGS_Y), REMARK);
     for column in &columns {
         let style = if column.changes() { Style::new(NAME, Token::Ink) } else { REMARK };
-        sketch.write(&column.heading(), (column.left + column.width / 2, 80), style.centered());
+        sketch.write(&column.heading(), (column.middle(), HEADINGS_Y), style.centered());
     }
+
     let mut y = TOP;
     for (index, phase) in phases.iter().enumerate() {
         sketch.write(&phase.heading(), (0, y + BAR_HEIGHT / 2), HEADING);
         for column in &columns {
-            let area = Rect::new(column.left, y, column.width - 30, BAR_HEIGHT);
+            let area = Rect::new(column.left, y, column.width - COLUMN_GAP, BAR_HEIGHT);
             column.cells[index].draw(&mut sketch, scene, area, column.changes());
         }
-        y += BAR_HEIGHT + 120;
-        // Keys are named if they belong to the only range that changes.
-        if let [column] = columns.iter().filter(|column| column.changes()).collect::<Vec<_>>()[..] {
+        y += BAR_HEIGHT + BAR_GAP;
+
+        // If only one range changes, there is room to name its keys.
+        if let [column] = changing[..] {
             let keys = column.keys(scene, &phase.at_end);
             let half = REMARK.font.width(&keys).min(width) / 2;
-            let x = (column.left + column.width / 2).clamp(half, width - half);
+            let x = column.middle().clamp(half, width - half);
             let style = Style::new(REMARK.font, Token::Ink).centered();
             sketch.write(&cut(&keys, REMARK.font, width), (x, y), style);
-            y += if keys.is_empty() { 0 } else { 170 };
+            y += if keys.is_empty() { 0 } else { KEYS_HEIGHT };
         }
     }
-    sketch.height = y - 80;
+
+    sketch.height = y - UNUSED_BELOW;
     Some(sketch.of_class("concept slot-bar"))
 }
 
@@ -80,17 +105,16 @@ fn edges(placement: &Placement<'_>) -> BTreeSet<u64> {
 
 /// True if the ranges themselves change. A range that passes on whole after a failure is a
 /// failover, which has its own table.
-fn is_recut(scene: &Scene<'_>, phases: &[Phase<'_>]) -> bool {
+fn do_ranges_change(scene: &Scene<'_>, phases: &[Phase<'_>]) -> bool {
     let first = edges(&phases[0].at_end);
-    let is_recut = |phase: &Phase<'_>| {
-        let edges = edges(&phase.at_end);
-        // The edge between two owners that are down is unknown.
+    phases.iter().map(|phase| edges(&phase.at_end)).any(|edges| {
+        // An edge between two owners that are down only seems to disappear.
         !edges.is_subset(&first) || (edges != first && scene.downs.is_empty())
-    };
-    let has_gap = |phase: &Phase<'_>| {
-        first.iter().any(|edge| Cell::of(&phase.at_end, *edge).owners.is_empty())
-    };
-    phases.iter().any(is_recut) || has_gap(&phases[0])
+    })
+}
+
+fn has_unowned_range(placement: &Placement<'_>) -> bool {
+    edges(placement).into_iter().any(|edge| Cell::of(placement, edge).owners.is_empty())
 }
 
 /// The columns: as wide as their words need, and the rest in proportion to their positions.
@@ -98,16 +122,21 @@ fn columns(scene: &Scene<'_>, phases: &[Phase<'_>], width: Px) -> Option<Vec<Col
     let last = phases[0].at_end.last();
     let edges = phases.iter().flat_map(|phase| edges(&phase.at_end)).into_set();
     let ends = edges.iter().skip(1).map(|next| next - 1).chain([last]);
-    let mut spare = width - HEADING_WIDTH + 30;
+
+    let mut spare = width - HEADING_WIDTH + COLUMN_GAP;
     let mut columns = Vec::new();
     for (first, end) in edges.iter().zip(ends) {
         let cells = phases.iter().map(|phase| Cell::of(&phase.at_end, *first)).collect();
         let mut column = Column { positions: *first..=end, cells, left: 0, width: 0 };
         let texts = column.cells.iter().map(|cell| cell.words(scene)).chain([column.heading()]);
-        column.width = texts.map(|text| NAME.width(&text)).max()? + 160;
-        spare = Some(spare - column.width).filter(|spare| *spare >= 0)?;
+        column.width = texts.map(|text| NAME.width(&text)).max()? + COLUMN_PADDING;
+        spare -= column.width;
         columns.push(column);
     }
+    if spare < 0 {
+        return None;
+    }
+
     let mut left = HEADING_WIDTH;
     for column in &mut columns {
         let count = i128::from(column.positions.end() - column.positions.start()) + 1;
@@ -120,6 +149,10 @@ fn columns(scene: &Scene<'_>, phases: &[Phase<'_>], width: Px) -> Option<Vec<Col
 }
 
 impl Column {
+    const fn middle(&self) -> Px {
+        self.left + self.width / 2
+    }
+
     fn changes(&self) -> bool {
         self.cells.iter().any(|cell| *cell != self.cells[0])
     }

@@ -1,4 +1,8 @@
-//! Labels: marks that can stand in several places. Each lists them, and `placer.rs` selects one.
+//! A *label* is a mark that can stand in several places, such as the text of an arrow.
+//!
+//! A label has one or more *forms*, for example a long text and a short one, and each form lists
+//! its possible *spots* with their costs. `placer.rs` goes through the labels by their [`Rank`], and
+//! puts the first form that has room at its cheapest spot.
 
 use sim_engine::{EventId, Instant, NodeId};
 
@@ -35,6 +39,10 @@ pub(crate) const OPTIONAL: i64 = 200;
 pub(crate) const ORDINARY: i64 = 500;
 pub(crate) const ESSENTIAL: i64 = 1_000;
 
+const DISC_SIZE: Px = 210;
+const CYLINDER_WIDTH: Px = 130;
+const CYLINDER_HEIGHT: Px = 170;
+
 /// What a label draws.
 #[derive(Clone, Debug)]
 pub(crate) enum Movable {
@@ -60,12 +68,15 @@ pub(super) struct Form {
 pub(crate) struct Label {
     pub(super) rank: Rank,
     pub(super) forms: Vec<Form>,
+    /// Text that stands beside the label if there is room.
     pub(super) note: Option<Tag>,
+    /// The events whose marks make no sense without this label, and are removed if it has no room.
+    /// `None` if the label can be left out silently.
     pub(super) needed_by: Option<Vec<EventId>>,
     pub(super) fan: Option<Fan>,
 }
 
-/// The common origin of labels.
+/// A group of arrows that fan out together. If their labels are equal, only one is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Fan {
     /// Replies to the same request.
@@ -122,8 +133,8 @@ impl Movable {
     pub(super) fn area(&self, (x, y, _): Spot) -> (Rect, Home) {
         let (w, h, home) = match self {
             Self::Tag(tag) | Self::Wait(tag, _) => (tag.rect.w, tag.rect.h, tag.home),
-            Self::Disc(_) => (210, 210, Home::Free),
-            Self::Stored(_) => (130, 170, Home::Free),
+            Self::Disc(_) => (DISC_SIZE, DISC_SIZE, Home::Free),
+            Self::Stored(_) => (CYLINDER_WIDTH, CYLINDER_HEIGHT, Home::Free),
             Self::Ballot(ballot, home) => (ballot.rect().w, ballot.rect().h, *home),
         };
         (Rect::new(x, y - h / 2, w, h), home)
@@ -150,22 +161,41 @@ pub(crate) fn along((from, to): (Px, Px), y: Px, width: Px) -> impl Iterator<Ite
     steps.map(move |n| (from + room * (STEPS + n) / (2 * STEPS), y, i64::from(n.abs())))
 }
 
+/// Positions along an arrow in thousandths, starting from its middle.
+const ALONG_ARROW: [i64; 11] = [500, 420, 580, 340, 660, 260, 740, 180, 820, 120, 880];
+
 /// The spots of a tag on both sides of an arrow, and on it.
 pub(crate) fn beside(line: Segment, tag: &Tag) -> Vec<Spot> {
-    /// Positions along the arrow in thousandths.
-    const FRACTIONS: [i64; 11] = [500, 420, 580, 340, 660, 260, 740, 180, 820, 120, 880];
-    // The flatter the arrow, the larger the distance needed.
-    let lean = (line.x2 - line.x1).abs() * tag.rect.h / 2 / (line.y2 - line.y1).abs().max(1);
-    let gap = 40 + lean.min(2_000);
-    let sides = |fraction: i64, gap: Px, cost: i64| {
-        let (x, y) = line.at(fraction);
-        let cost = cost + (fraction - 500).abs() / 50;
-        [(x + gap, y, cost), (x - gap - tag.rect.w, y, cost + 1)]
-    };
-    // A larger distance is better than covering two arrows.
-    let far = FRACTIONS.into_iter().chain([1_000]).flat_map(|at| sides(at, gap + 160, 185));
+    const GAP: Px = 40;
+    const CLEARANCE_MAX: Px = 2_000;
+    const FARTHER: Px = 160;
+    /// Less than crossing two lines costs.
+    const FARTHER_COST: i64 = 185;
+    /// A tag may only cover an arrow that is taller than this, and only near its middle.
+    const TALL: Px = 450;
+    const NEAR_MIDDLE: usize = 5;
+    const TIP: i64 = 1_000;
+
+    // The flatter the arrow, the farther away the tag must be for its corner to clear the line.
+    let height = (line.y2 - line.y1).abs();
+    let clearance = (line.x2 - line.x1).abs() * tag.rect.h / 2 / height.max(1);
+    let gap = GAP + clearance.min(CLEARANCE_MAX);
+    let near = ALONG_ARROW.into_iter().flat_map(|at| both_sides(line, at, tag, gap, 1));
+
     // Covering its own arrow is better than covering another one.
-    let on = FRACTIONS.map(|at| line.at(at)).map(|(x, y)| (x - tag.rect.w / 2, y, 0));
-    let on = on.into_iter().take(if (line.y2 - line.y1).abs() > 450 { 5 } else { 0 });
-    FRACTIONS.into_iter().flat_map(|at| sides(at, gap, 1)).chain(on).chain(far).collect()
+    let middle = &ALONG_ARROW[..if height > TALL { NEAR_MIDDLE } else { 0 }];
+    let on_arrow = middle.iter().map(|at| line.at(*at)).map(|(x, y)| (x - tag.rect.w / 2, y, 0));
+
+    let up_to_tip = ALONG_ARROW.into_iter().chain([TIP]);
+    let far = up_to_tip.flat_map(|at| both_sides(line, at, tag, gap + FARTHER, FARTHER_COST));
+    near.chain(on_arrow).chain(far).collect()
+}
+
+/// The spots to the right and left of a position on an arrow. The right one is a little cheaper,
+/// and both cost more the farther they are from the middle.
+fn both_sides(line: Segment, position: i64, tag: &Tag, gap: Px, cost: i64) -> [Spot; 2] {
+    const THOUSANDTHS_PER_COST: i64 = 50;
+    let (x, y) = line.at(position);
+    let cost = cost + (position - ALONG_ARROW[0]).abs() / THOUSANDTHS_PER_COST;
+    [(x + gap, y, cost), (x - gap - tag.rect.w, y, cost + 1)]
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use sim_engine::{FaultView, NodeId, RoleClass, VecMap};
 
 use super::lane_order::{are_apart, node_order};
-use crate::figure::choose::{Chosen, Panel, decisive};
+use crate::figure::choose::{Chosen, PanelKind, decisive};
 use crate::preset::Detail;
 use crate::sort::{IntoSet, Sort};
 use crate::story::{Condition, Scene, Story, sides};
@@ -31,22 +31,22 @@ pub(super) fn select(
     scene: &Scene<'_>,
     story: &Story,
     chosen: &Chosen,
-    main: Option<&Vec<Vec<NodeId>>>,
+    partition: Option<&Vec<Vec<NodeId>>>,
 ) -> (Vec<NodeId>, usize) {
-    let mut nodes = node_order(scene, main);
+    let mut nodes = node_order(scene, partition);
     let all = nodes.len();
-    if chosen.panel != Panel::Single {
-        join_leaders(scene, main, &mut nodes);
+    if chosen.panel != PanelKind::Single {
+        join_leaders(scene, partition, &mut nodes);
     }
     if shares_places(scene) {
-        join_places(scene, main, &mut nodes);
+        join_places(scene, partition, &mut nodes);
     }
 
     // A lens shows only the nodes that act in it.
-    if chosen.panel == Panel::Lens {
+    if chosen.panel == PanelKind::Lens {
         nodes.retain(|node| takes_part(scene, story, chosen, *node));
     }
-    if let (Panel::Detection, Some(detection)) = (chosen.panel, &scene.detection) {
+    if let (PanelKind::Detection, Some(detection)) = (chosen.panel, &scene.detection) {
         nodes.retain(|node| {
             *node != detection.suspect && !scene.is_down(*node, detection.verdict.at)
         });
@@ -64,8 +64,8 @@ pub(super) fn select(
     }
 
     // Beside another run, the lanes follow the order of that one.
-    if nodes.iter().all(|node| chosen.order.contains(node)) {
-        nodes.order_by(|node| chosen.order.iter().position(|other| other == node));
+    if nodes.iter().all(|node| chosen.lane_order.contains(node)) {
+        nodes.order_by(|node| chosen.lane_order.iter().position(|other| other == node));
     }
     let others = all - nodes.len();
     (nodes, others)
@@ -81,9 +81,11 @@ fn reduce(scene: &Scene<'_>, story: &Story, chosen: &Chosen, nodes: &mut Vec<Nod
     }
 
     let keeps_idle = scene.lesson.is_declared() || (scene.script.is_some() && all <= SMALL_SCRIPT);
-    let hides_idle = chosen.panel == Panel::Single && is_brief && !keeps_idle;
+    let hides_idle = chosen.panel == PanelKind::Single && is_brief && !keeps_idle;
     if hides_idle && nodes.iter().any(|node| !is_idle(scene, story, chosen, *node)) {
-        nodes.retain(|node| chosen.order.contains(node) || !is_idle(scene, story, chosen, *node));
+        nodes.retain(|node| {
+            chosen.lane_order.contains(node) || !is_idle(scene, story, chosen, *node)
+        });
     }
 }
 
@@ -98,7 +100,7 @@ pub(super) fn place<'a>(scene: &Scene<'a>, node: NodeId) -> Option<&'a String> {
 /// True if there are several places, and nodes share one. A failure detection has its own order.
 pub(super) fn shares_places(scene: &Scene<'_>) -> bool {
     let nodes = scene.trace.node_list.ids().filter(|id| !scene.is_client(*id));
-    // With `Some`, the set shares its code with that of `has_frames`.
+    // Wrapping each place in `Some` reuses a type of set that is compiled anyway, for `has_frames`.
     let placed: Vec<_> = nodes.filter_map(|node| place(scene, node)).map(Some).collect();
     scene.detection.is_none() && (2..placed.len()).contains(&placed.iter().into_set().len())
 }
@@ -111,20 +113,25 @@ fn join_places(scene: &Scene<'_>, groups: Option<&Vec<Vec<NodeId>>>, nodes: &mut
     }
 }
 
-/// Makes the old and the new leader neighbors: across the wall, or else below the crashed one.
+/// Makes the old and the new leader neighbors, so that a lens of their lanes stays small.
 fn join_leaders(scene: &Scene<'_>, groups: Option<&Vec<Vec<NodeId>>>, nodes: &mut [NodeId]) {
-    let Some((fault, first)) = scene.first_fault().zip(nodes.first().copied()) else { return };
+    let Some((fault, top)) = scene.first_fault().zip(nodes.first().copied()) else { return };
     let leaders = scene.states.iter().filter(|state| state.standing.leads && state.to >= fault);
 
+    // In a partition, the leaders go next to the wall: last on the upper side, first on the others.
     if let Some(groups) = groups {
         for side in nodes.chunk_by_mut(|a, b| !are_apart(groups, *a, *b)) {
-            let is_above = side.contains(&first);
-            side.order_by(|node| leaders.clone().any(|state| state.node == *node) == is_above);
+            let is_upper_side = side.contains(&top);
+            side.order_by(|node| leaders.clone().any(|state| state.node == *node) == is_upper_side);
         }
-    } else if let Some(old) = leaders.clone().find(|state| state.to == fault)
-        && let Some(new) = leaders
-            .clone()
-            .find(|state| scene.standing(state.node, fault).is_some_and(|then| !then.leads))
+        return;
+    }
+
+    // After a crash, the new leader moves directly below the old one.
+    let old = leaders.clone().find(|state| state.to == fault);
+    let new =
+        leaders.clone().find(|it| scene.standing(it.node, fault).is_some_and(|then| !then.leads));
+    if let Some((old, new)) = old.zip(new)
         && old.node.index().abs_diff(new.node.index()) > 1
     {
         nodes.order_by(|node| if *node == new.node { (old.node, 1) } else { (*node, 0) });

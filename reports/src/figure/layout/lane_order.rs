@@ -15,11 +15,13 @@ pub(super) fn are_apart(groups: &[Vec<NodeId>], a: NodeId, b: NodeId) -> bool {
     group_of(groups, a) != group_of(groups, b)
 }
 
-/// Nodes by the groups of the main partition; without one, in the order of the node list.
-pub(super) fn node_order(scene: &Scene<'_>, main: Option<&Vec<Vec<NodeId>>>) -> Vec<NodeId> {
+/// Orders the servers as in the node list, but keeps the sides of a partition together.
+pub(super) fn node_order(scene: &Scene<'_>, partition: Option<&Vec<Vec<NodeId>>>) -> Vec<NodeId> {
     let mut nodes: Vec<NodeId> =
         scene.trace.node_list.ids().filter(|id| !scene.is_client(*id)).collect();
-    if let Some(groups) = main {
+
+    // Each side goes where its first server is.
+    if let Some(groups) = partition {
         let mut first: VecMap<usize, usize> = VecMap::new();
         for (i, node) in nodes.iter().enumerate() {
             first.entry(group_of(groups, *node)).or_insert(i);
@@ -29,57 +31,95 @@ pub(super) fn node_order(scene: &Scene<'_>, main: Option<&Vec<Vec<NodeId>>>) -> 
     nodes
 }
 
-/// The clients to show: those above talk to the upper nodes, those below to the lower ones.
+/// Where the lane of a client is, relative to the servers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Side {
+    Above,
+    Below,
+}
+
+/// Returns the clients whose lanes go above the `servers`, and those whose lanes go below them.
 pub(super) fn client_order(
     scene: &Scene<'_>,
     story: &Story,
     chosen: &Chosen,
-    nodes: &[NodeId],
+    servers: &[NodeId],
     partition: Option<&Vec<Vec<NodeId>>>,
 ) -> (Vec<NodeId>, Vec<NodeId>) {
     let mut above = Vec::new();
     let mut below = Vec::new();
+
     for client in scene.trace.node_list.ids().filter(|id| scene.is_client(*id)) {
-        let has_op = chosen.ops.iter().any(|i| scene.ops[*i].client == client)
-            || chosen.streams.iter().any(|stream| stream.client == client);
-        let mut partners: Vec<usize> = Vec::new();
-        for message in chosen.messages.iter().map(|i| &scene.messages[*i]) {
-            let partner = if message.from == client {
-                message.to
-            } else if message.to == client {
-                message.from
-            } else {
-                continue;
-            };
-            partners.extend(nodes.iter().position(|node| *node == partner));
-        }
-        let has_step = !chosen.is_lens() && story.steps.iter().any(|it| it.node == Some(client));
-        let is_listed = !scene.lesson.is_declared() && scene.lesson.lanes.contains(&client);
-        let is_wanted = chosen.order.contains(&client) || (is_listed && !chosen.is_lens());
-        if !has_op && !has_step && !is_wanted && partners.is_empty() {
+        let partners = positions_of_partners(scene, chosen, client, servers);
+        if partners.is_empty() && !needs_lane(scene, story, chosen, client) {
             continue;
         }
-        // Without messages the first client is above.
-        let sum: usize = partners.iter().sum();
-        let is_high = 2 * sum < partners.len() * nodes.len().saturating_sub(1).max(1);
-        let is_first = |order: &[NodeId]| {
-            let mut earlier = order.iter().take_while(|node| **node != client);
-            order.contains(&client).then(|| earlier.all(|node| scene.is_client(*node)))
-        };
-        let side = partition.and_then(|groups| {
-            let [top, bottom] = [nodes.first()?, nodes.last()?];
-            let is_with = |node: &NodeId| !are_apart(groups, client, *node);
-            (is_with(top) != is_with(bottom)).then(|| is_with(top))
-        });
-        let given = is_first(&chosen.order).or(side).or_else(|| is_first(scene.lesson.lanes));
-        if given.unwrap_or(is_high || (partners.is_empty() && above.is_empty())) {
-            above.push(client);
-        } else {
-            below.push(client);
+
+        // The first of these that has an answer decides: the figure beside this one, the
+        // partition, the lesson's list of lanes, and the client's own messages.
+        let side = side_in_list(scene, client, &chosen.lane_order)
+            .or_else(|| side_in_partition(client, servers, partition?))
+            .or_else(|| side_in_list(scene, client, scene.lesson.lanes))
+            .or_else(|| side_of_partners(&partners, servers.len()));
+        match side {
+            Some(Side::Above) => above.push(client),
+            None if above.is_empty() => above.push(client),
+            Some(Side::Below) | None => below.push(client),
         }
     }
-    for side in [&mut above, &mut below] {
-        side.order_by(|client| scene.lesson.lanes.iter().position(|other| other == client));
+
+    for clients in [&mut above, &mut below] {
+        clients.order_by(|client| scene.lesson.lanes.iter().position(|other| other == client));
     }
     (above, below)
+}
+
+/// For each drawn message between a client and a server, the position of that server.
+fn positions_of_partners(
+    scene: &Scene<'_>,
+    chosen: &Chosen,
+    client: NodeId,
+    servers: &[NodeId],
+) -> Vec<usize> {
+    let drawn = chosen.messages.iter().map(|index| &scene.messages[*index]);
+    let own = drawn.filter(|message| message.from == client || message.to == client);
+    own.filter_map(|it| servers.iter().position(|id| *id == it.from || *id == it.to)).collect()
+}
+
+/// Returns `true` if a client gets a lane even without a drawn message.
+fn needs_lane(scene: &Scene<'_>, story: &Story, chosen: &Chosen, client: NodeId) -> bool {
+    let has_box = chosen.ops.iter().any(|op| scene.ops[*op].client == client)
+        || chosen.streams.iter().any(|stream| stream.client == client);
+
+    // These two reasons don't apply to a lens, because its overview already has the lane.
+    let has_step = story.steps.iter().any(|step| step.node == Some(client));
+    let is_listed = !scene.lesson.is_declared() && scene.lesson.lanes.contains(&client);
+
+    has_box || chosen.lane_order.contains(&client) || (!chosen.is_lens() && (has_step || is_listed))
+}
+
+/// A client is above if a list of lanes has it before all servers.
+fn side_in_list(scene: &Scene<'_>, client: NodeId, lanes: &[NodeId]) -> Option<Side> {
+    let position = lanes.iter().position(|node| *node == client)?;
+    let is_before_servers = lanes[..position].iter().all(|node| scene.is_client(*node));
+    Some(if is_before_servers { Side::Above } else { Side::Below })
+}
+
+/// A client stays next to the servers that it can reach, so that a wall can separate the sides.
+fn side_in_partition(client: NodeId, servers: &[NodeId], groups: &[Vec<NodeId>]) -> Option<Side> {
+    let reaches_top = !are_apart(groups, client, *servers.first()?);
+    let reaches_bottom = !are_apart(groups, client, *servers.last()?);
+    match (reaches_top, reaches_bottom) {
+        (true, false) => Some(Side::Above),
+        (false, true) => Some(Side::Below),
+        _ => None,
+    }
+}
+
+/// A client is above if the mean position of its partners is in the upper half of the servers.
+fn side_of_partners(partners: &[usize], server_count: usize) -> Option<Side> {
+    let last_position = server_count.saturating_sub(1).max(1);
+    let is_in_upper_half = 2 * partners.iter().sum::<usize>() < partners.len() * last_position;
+    let side = if is_in_upper_half { Side::Above } else { Side::Below };
+    (!partners.is_empty()).then_some(side)
 }

@@ -6,7 +6,7 @@ use sim_engine::{Duration, FaultView, Meaning, NodeId};
 
 use super::lane_choice::{has_step, place, select, shares_places};
 use super::lane_order::{are_apart, client_order};
-use crate::figure::choose::{Chosen, Panel};
+use crate::figure::choose::{Chosen, PanelKind};
 use crate::sort::IntoSet;
 use crate::story::{Scene, Story, sides};
 use crate::svg::{Font, Px};
@@ -71,7 +71,7 @@ pub(crate) fn arrange(scene: &Scene<'_>, story: &Story, chosen: &Chosen, air: Px
     let main = main.as_ref();
     let (nodes, folded) = select(scene, story, chosen, main);
     let (above, below) = client_order(scene, story, chosen, &nodes, main);
-    let is_overview = matches!(chosen.panel, Panel::Overview(_));
+    let is_overview = matches!(chosen.panel, PanelKind::Overview(_));
     let usual = PITCHES.get(nodes.len()).copied().unwrap_or(PITCH_MIN);
     let pitch = (if is_overview { OVERVIEW_PITCH } else { usual } + air).max(PITCH_MIN);
     let spacing = Spacing { pitch, partition: main };
@@ -96,7 +96,7 @@ pub(crate) fn arrange(scene: &Scene<'_>, story: &Story, chosen: &Chosen, air: Px
     }
 
     // In a failure detection, the role decides whose opinion counts.
-    if chosen.panel == Panel::Detection {
+    if chosen.panel == PanelKind::Detection {
         for lane in lanes.iter_mut().filter(|lane| !lane.is_small) {
             lane.kind = scene.standing(lane.node, chosen.from).map_or("", |it| it.role).into();
         }
@@ -157,7 +157,7 @@ fn has_frames(scene: &Scene<'_>, chosen: &Chosen, nodes: &[NodeId]) -> bool {
 /// True for a replica of another shard in the figure of a failure detection.
 fn is_bystander(scene: &Scene<'_>, story: &Story, chosen: &Chosen, node: NodeId) -> bool {
     let mut faults = scene.conditions.iter();
-    matches!(chosen.panel, Panel::Overview(_) | Panel::Detection)
+    matches!(chosen.panel, PanelKind::Overview(_) | PanelKind::Detection)
         && scene.detection.as_ref().is_some_and(|detection| !detection.involves(node))
         && !has_step(story, node)
         && scene.downs.iter().all(|down| down.node != node)

@@ -2,7 +2,7 @@
 
 use sim_engine::{FaultView, Instant, Meaning, NodePart, RoleClass, Standing};
 
-use crate::figure::choose::Panel;
+use crate::figure::choose::PanelKind;
 use crate::figure::layout::{
     Bar, BarStyle, ESSENTIAL, Frame, Home, Label, Mark, OPTIONAL, Rank, Spot, Tag, entry_sign,
     epoch_sign,
@@ -291,7 +291,7 @@ fn pill(frame: &Frame<'_>, text: String, bar: &Bar) -> Label {
         (x + indent, y, i64::from((indent - TEXT_INDENT).abs() / DEVIATION_PER_COST))
     });
     let label = Label::new(Rank::Interval).form(tag.clone().on(Home::Bar), on_bar, PILL_COST_MAX);
-    if width < LABELED_WIDTH_MIN || matches!(frame.chosen.panel, Panel::Overview(_)) {
+    if width < LABELED_WIDTH_MIN || matches!(frame.chosen.panel, PanelKind::Overview(_)) {
         return label;
     }
 

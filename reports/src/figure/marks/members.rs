@@ -1,4 +1,5 @@
-//! The sets that decide, such as the ISR: a band below the lane of each member.
+//! Shows which nodes are in the sets that decide, such as Kafka's in-sync replicas. A strip below
+//! a lane names the sets that its node belongs to.
 
 use sim_engine::{Instant, Meaning, NodeId};
 
@@ -14,35 +15,70 @@ const COLORS: Colors = Colors { ground: Token::Neutral, edge: Token::Lane, ink: 
 #[derive(Clone, Debug)]
 struct Roster<'a> {
     at: Instant,
-    sets: Vec<(&'static str, &'a [NodeId])>,
+    sets: Vec<Set<'a>>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Set<'a> {
+    name: &'static str,
+    members: &'a [NodeId],
 }
 
 impl Roster<'_> {
     fn sets_of(&self, node: NodeId) -> Vec<&'static str> {
-        let own = self.sets.iter().filter(|(_, members)| members.contains(&node));
-        own.map(|(name, _)| *name).collect()
+        self.sets.iter().filter(|set| set.members.contains(&node)).map(|set| set.name).collect()
     }
 }
 
-/// One roster for each instant with a change. Empty if no set loses or gains a member.
-fn rosters<'a>(scene: &Scene<'a>) -> Vec<Roster<'a>> {
+pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
+    if frame.scene.lesson.omits("members") {
+        return Vec::new();
+    }
+    let rosters = rosters(frame.scene).unwrap_or_default();
+
+    let mut marks = Vec::new();
+    for lane in &frame.lanes.list {
+        // One strip lasts for as long as the node stays in the same sets.
+        let periods = rosters.chunk_by(|one, two| one.sets_of(lane.node) == two.sets_of(lane.node));
+        let mut starts = periods.map(|period| &period[0]).peekable();
+        while let Some(start) = starts.next() {
+            let until = starts.peek().map(|next| next.at);
+            let (left, right) = frame.across(start.at, until);
+            let names = start.sets_of(lane.node);
+
+            if !names.is_empty() && frame.chosen.shows_span(start.at, until) && left < right {
+                let rect = Rect::new(left, lane.y + BELOW, right - left, HEIGHT);
+                marks.extend(strips::part(rect, [names.join(", "), names[0].to_owned()], COLORS));
+            }
+        }
+    }
+    marks
+}
+
+/// Returns one roster for the start, and one for each instant at which a set changes. Returns
+/// `None` if there is nothing to draw, because no set loses or gains a member.
+fn rosters<'a>(scene: &Scene<'a>) -> Option<Vec<Roster<'a>>> {
     let mut rosters = vec![Roster { at: Instant::ZERO, sets: Vec::new() }];
     let mut has_changed = false;
+
     for event in scene.events() {
         for meaning in scene.trace.meanings(event) {
             let Meaning::Members { name, before, now } = meaning else { continue };
-            let known = rosters[0].sets.iter().position(|(other, _)| other == name);
-            let place = known.unwrap_or(rosters[0].sets.len());
-            if known.is_none() {
-                for roster in &mut rosters {
-                    roster.sets.push((name, before));
+
+            // The first report about a set also tells us its members until then.
+            for roster in &mut rosters {
+                if roster.sets.iter().all(|set| set.name != *name) {
+                    roster.sets.push(Set { name, members: before });
                 }
             }
-            let mut next = Roster { at: event.at, ..rosters[rosters.len() - 1].clone() };
-            let old = std::mem::replace(&mut next.sets[place].1, now);
+
+            let mut next = Roster { at: event.at, ..rosters.last()?.clone() };
+            let set = next.sets.iter_mut().find(|set| set.name == *name)?;
+            let old = std::mem::replace(&mut set.members, now);
+
+            // If two leaders keep sets of their own, no strip is true for both.
             if !before.is_empty() && old != before.as_slice() {
-                // Two leaders keep sets of their own, and no band is true for both.
-                return Vec::new();
+                return None;
             }
             if old != now.as_slice() {
                 has_changed |= !old.is_empty();
@@ -51,27 +87,5 @@ fn rosters<'a>(scene: &Scene<'a>) -> Vec<Roster<'a>> {
             }
         }
     }
-    if has_changed { rosters } else { Vec::new() }
-}
-
-pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
-    if frame.scene.lesson.omits("members") {
-        return Vec::new();
-    }
-    let rosters = rosters(frame.scene);
-    let mut marks = Vec::new();
-    for lane in &frame.lanes.list {
-        let sets = |roster: &Roster<'_>| roster.sets_of(lane.node);
-        let mut spells = rosters.chunk_by(|one, two| sets(one) == sets(two)).peekable();
-        while let Some([first, ..]) = spells.next() {
-            let until = spells.peek().map(|next| next[0].at);
-            let (left, right) = frame.across(first.at, until);
-            let names = sets(first);
-            if !names.is_empty() && frame.chosen.shows_span(first.at, until) && left < right {
-                let rect = Rect::new(left, lane.y + BELOW, right - left, HEIGHT);
-                marks.extend(strips::part(rect, [names.join(", "), names[0].to_owned()], COLORS));
-            }
-        }
-    }
-    marks
+    has_changed.then_some(rosters)
 }

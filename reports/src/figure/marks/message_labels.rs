@@ -3,7 +3,7 @@
 use sim_engine::{Meaning, VecMap};
 
 use super::messages::token;
-use crate::figure::choose::{Fold, Panel, is_open};
+use crate::figure::choose::{Fold, PanelKind, is_open};
 use crate::figure::layout::{
     ESSENTIAL, Fan, Frame, Home, Label, OPTIONAL, ORDINARY, Rank, Tag, beside,
 };
@@ -133,7 +133,7 @@ fn text_of(frame: &Frame<'_>, message: &Message<'_>) -> String {
 /// True if the arrow of a message is drawn even if its label has no room.
 fn is_optional(frame: &Frame<'_>, message: &Message<'_>) -> bool {
     message.routine
-        && frame.chosen.panel == Panel::Single
+        && frame.chosen.panel == PanelKind::Single
         && !frame.scene.lesson.has_message(message.id)
 }
 

@@ -1,17 +1,24 @@
-//! Messages as arrows.
+//! Draws each message as an arrow from the lane of its sender to the lane of its receiver.
+//!
+//! `lost_messages` shapes the arrows that end in a cross, and `message_labels` writes the texts.
 
-use sim_engine::{DropCause, EventKind, Instant, NodeId, VecMap};
+use sim_engine::{EventKind, Instant, NodeId, VecMap};
 
-use super::{message_labels as labels, walls};
-use crate::figure::layout::{Arrow, Frame, Head, Line, Mark};
+use super::{lost_messages, message_labels as labels};
+use crate::figure::layout::{Arrow, Frame, Head, Label, Line, Mark};
 use crate::preset::Detail;
 use crate::sort::Sort;
 use crate::story::{Fate, Message};
+use crate::svg::sketch::Point;
 use crate::svg::{Px, Segment, Token};
 use crate::words;
 
-/// An arrow that is narrower than this is vertical.
-const STEEP: Px = 60;
+/// An arrow that would be narrower than this is drawn vertically.
+pub(super) const SLANT_MIN: Px = 60;
+/// A reply starts this far to the right of the head of its request, so that the two don't touch.
+const REPLY_SHIFT: Px = 35;
+/// An arrow that leaves the figure has covered this many tenths of the way to its receiver's lane.
+const TENTHS_AT_EDGE: Px = 7;
 
 /// The arrows of the selected messages, with their labels.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
@@ -19,53 +26,73 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     for message in frame.chosen.messages.iter().map(|i| &frame.scene.messages[*i]) {
         rounds.entry((message.sent_at, message.from, message.kind)).or_default().push(message);
     }
-    let mut arrows = Vec::new();
-    let mut texts = Vec::new();
+
     // Labels compete for room in this order, which must not depend on the names of the kinds.
     let mut rounds: Vec<_> = rounds.into_values().collect();
     rounds.order_by(|round| (round[0].sent_at, round[0].from, round[0].id));
+
+    let mut arrows = Vec::new();
+    let mut texts = Vec::new();
     for round in rounds {
-        let mut lines = Vec::new();
-        for &message in &round {
-            if !join_exchange(frame, &mut arrows, message)
-                && let Some(arrow) = delivered(frame, message)
-            {
-                texts.extend(labels::remarks(frame, message, arrow.line));
-                lines.push((message, arrow.line));
-                arrows.push(arrow);
-            }
-        }
-        let are_all_lost = round.iter().all(|message| matches!(message.fate, Fate::Lost { .. }));
-        for lost in lost_groups(frame, &round) {
-            let Some(arrow) = dropped(frame, &lost) else { continue };
-            let cross = (arrow.line.x2, arrow.line.y2);
-            // Beside delivered ones, a decisive loss has no label of its contents.
-            let is_named =
-                lost.len() > 1 || (!are_all_lost && frame.scene.lesson.has_message(lost[0].id));
-            texts.extend(is_named.then(|| labels::receivers(frame, &lost, cross)));
-            lines.extend(are_all_lost.then_some((lost[0], arrow.line)));
-            arrows.push(arrow);
-        }
-        texts.extend(labels::contents(frame, &lines));
+        texts.extend(add_round(frame, &round, &mut arrows));
     }
     texts.extend(frame.chosen.folds.iter().filter_map(|fold| labels::repetitions(frame, fold)));
+
     arrows.into_iter().map(Mark::Arrow).chain(texts.into_iter().map(Mark::Label)).collect()
 }
 
-/// Draws a prompt reply as a second head on the vertical arrow of its request, if there is one.
-fn join_exchange(frame: &Frame<'_>, arrows: &mut [Arrow], reply: &Message<'_>) -> bool {
-    let (Some(request), Fate::Arrived { at, .. }) = (frame.scene.request_of(reply), reply.fate)
-    else {
-        return false;
-    };
+/// Adds the arrows of one round, and returns their labels.
+fn add_round(frame: &Frame<'_>, round: &[&Message<'_>], arrows: &mut Vec<Arrow>) -> Vec<Label> {
+    let mut texts = Vec::new();
+    // The arrows that can carry the label with the content of the round.
+    let mut carriers = Vec::new();
+
+    for &message in round {
+        let has_joined = try_join_request(frame, arrows, message);
+        if !has_joined && let Some(arrow) = delivered(frame, message) {
+            texts.extend(labels::remarks(frame, message, arrow.line));
+            carriers.push((message, arrow.line));
+            arrows.push(arrow);
+        }
+    }
+
+    let are_all_lost = round.iter().all(|message| matches!(message.fate, Fate::Lost { .. }));
+    for lost in lost_messages::groups(frame, round) {
+        let Some(arrow) = lost_messages::arrow_of(frame, &lost) else { continue };
+
+        // If a delivered message carries the content, a decisive loss at least names its receiver.
+        let is_decisive = frame.scene.lesson.has_message(lost[0].id);
+        if lost.len() > 1 || (is_decisive && !are_all_lost) {
+            texts.push(labels::receivers(frame, &lost, arrow.line.end()));
+        }
+        if are_all_lost {
+            carriers.push((lost[0], arrow.line));
+        }
+        arrows.push(arrow);
+    }
+
+    texts.extend(labels::contents(frame, &carriers));
+    texts
+}
+
+/// Tries to draw a prompt reply as a second head on the vertical arrow of its request. Returns
+/// `false` if the reply needs an arrow of its own.
+fn try_join_request(frame: &Frame<'_>, arrows: &mut [Arrow], reply: &Message<'_>) -> bool {
+    let Some(request) = frame.scene.request_of(reply) else { return false };
+    let Fate::Arrived { at, .. } = reply.fate else { return false };
     if frame.scene.lesson.has_message(reply.id) && !frame.scene.is_client(reply.to) {
         return false;
     }
-    let x = frame.axis.x(at);
-    let arrow = arrows.iter_mut().find(|arrow| arrow.messages == [request.id]);
-    let Some(arrow) = arrow.filter(|a| a.line.x1 == a.line.x2 && x - a.line.x1 < 2 * STEEP) else {
+
+    let Some(arrow) = arrows.iter_mut().find(|it| it.messages == [request.id]) else {
         return false;
     };
+    let is_vertical = arrow.line.x1 == arrow.line.x2;
+    let is_prompt = frame.axis.x(at) - arrow.line.x1 < 2 * SLANT_MIN;
+    if !is_vertical || !is_prompt {
+        return false;
+    }
+
     arrow.head = Head::Both;
     arrow.messages.push(reply.id);
     arrow.title =
@@ -73,20 +100,7 @@ fn join_exchange(frame: &Frame<'_>, arrows: &mut [Arrow], reply: &Message<'_>) -
     true
 }
 
-/// Groups lost messages by cause and direction.
-fn lost_groups<'m, 'a>(frame: &Frame<'_>, group: &[&'m Message<'a>]) -> Vec<Vec<&'m Message<'a>>> {
-    let mut lost: VecMap<(DropCause, bool, Option<NodeId>), Vec<&Message<'_>>> = VecMap::new();
-    for message in group {
-        if let Fate::Lost { why, .. } = message.fate {
-            let is_down = frame.lanes.y(message.to) > frame.lanes.y(message.from);
-            // Drawn at the band of the receiver.
-            let own = (why == DropCause::Down).then_some(message.to);
-            lost.entry((why, is_down, own)).or_default().push(message);
-        }
-    }
-    lost.into_values().collect()
-}
-
+/// The color of a message: that of its epoch, unless a client sends or receives it.
 pub(super) fn token(frame: &Frame<'_>, message: &Message<'_>) -> Token {
     let with_client = frame.scene.is_client(message.from) || frame.scene.is_client(message.to);
     match message.epoch {
@@ -95,65 +109,78 @@ pub(super) fn token(frame: &Frame<'_>, message: &Message<'_>) -> Token {
     }
 }
 
-/// True if the usual message is vertical at the scale of the axis.
-fn is_coarse(frame: &Frame<'_>) -> bool {
-    frame.pace.usual().is_some_and(|delay| frame.axis.width(delay) < STEEP)
+/// Returns `true` if the scale of the axis is so small that a usual message is vertical.
+pub(super) fn is_coarse(frame: &Frame<'_>) -> bool {
+    frame.pace.usual().is_some_and(|delay| frame.axis.width(delay) < SLANT_MIN)
 }
 
-/// The start of an arrow; a reply starts slightly later.
-fn start(frame: &Frame<'_>, message: &Message<'_>) -> Option<(Px, Px)> {
-    let from = frame.lanes.y(message.from)?;
-    let to = frame.lanes.y(message.to)?;
-    let half = frame.half(message.from, message.sent_at);
-    let answers =
-        message.cause.and_then(|cause| frame.scene.causes.get(&cause)).is_some_and(|cause| {
-            matches!(cause.what, EventKind::Delivered { .. }) && cause.at == message.sent_at
-        });
-    let is_decisive = |message: &Message<'_>| frame.scene.lesson.has_message(message.id);
-    let request = frame.scene.request_of(message);
-    let shift = match (answers, is_coarse(frame)) {
-        (true, false) => 35,
-        // A decisive reply has an arrow of its own, beside that of its request.
-        (true, true) if is_decisive(message) && request.is_some_and(is_decisive) => 2 * STEEP,
-        (true, true) | (false, _) => 0,
-    };
-    let x = (frame.axis.x(message.sent_at) + shift).min(frame.axis.edges().1);
-    Some((x, if to > from { from + half } else { from - half }))
+/// The start of an arrow, on the edge of the sender's bar that faces the receiver.
+pub(super) fn start(frame: &Frame<'_>, message: &Message<'_>) -> Option<Point> {
+    let sender_y = frame.lanes.y(message.from)?;
+    let goes_downward = frame.lanes.y(message.to)? > sender_y;
+    let half_bar = frame.half(message.from, message.sent_at);
+    let (_, right) = frame.axis.edges();
+
+    let x = (frame.axis.x(message.sent_at) + shift_of_reply(frame, message)).min(right);
+    Some((x, if goes_downward { sender_y + half_bar } else { sender_y - half_bar }))
 }
 
+/// How far to the right of its true time a message starts if it is an immediate reply.
+fn shift_of_reply(frame: &Frame<'_>, message: &Message<'_>) -> Px {
+    let scene = frame.scene;
+    let cause = message.cause.and_then(|cause| scene.causes.get(&cause));
+    let is_immediate_reply = cause.is_some_and(|cause| {
+        matches!(cause.what, EventKind::Delivered { .. }) && cause.at == message.sent_at
+    });
+    if !is_immediate_reply {
+        return 0;
+    }
+    if !is_coarse(frame) {
+        return REPLY_SHIFT;
+    }
+
+    // Two vertical arrows would cover each other, which only matters if both are decisive.
+    let are_both_decisive = scene.lesson.has_message(message.id)
+        && scene.request_of(message).is_some_and(|request| scene.lesson.has_message(request.id));
+    if are_both_decisive { 2 * SLANT_MIN } else { 0 }
+}
+
+/// The arrow of a message, unless that is lost.
 fn delivered(frame: &Frame<'_>, message: &Message<'_>) -> Option<Arrow> {
-    let (x1, y1) = start(frame, message)?;
-    let to_y = frame.lanes.y(message.to)?;
-    let right = frame.axis.edges().1;
-    let (line, head) = match message.fate {
+    let (x, y) = start(frame, message)?;
+    let receiver_y = frame.lanes.y(message.to)?;
+
+    let (end, head) = match message.fate {
         Fate::Arrived { at, .. } if at <= frame.chosen.to => {
-            let half = frame.half(message.to, at);
-            let y2 = if to_y > y1 { to_y - half } else { to_y + half };
-            let x2 = if frame.axis.x(at) - x1 < STEEP { x1 } else { frame.axis.x(at) };
-            let head = if message.copy_of.is_some() { Head::Hollow } else { Head::Filled };
-            (Segment::new((x1, y1), (x2, y2)), head)
+            let half_bar = frame.half(message.to, at);
+            let end_y = if receiver_y > y { receiver_y - half_bar } else { receiver_y + half_bar };
+            let end_x = if frame.axis.x(at) - x < SLANT_MIN { x } else { frame.axis.x(at) };
+            ((end_x, end_y), if message.copy_of.is_some() { Head::Hollow } else { Head::Filled })
         }
+        // The message is still on its way at the right edge of the figure.
         Fate::Arrived { .. } | Fate::InFlight => {
-            // It ends at the edge of the figure.
-            let y2 = y1 + (to_y - y1) * 7 / 10;
-            (Segment::new((x1, y1), (right, y2)), Head::Hollow)
+            let (_, right) = frame.axis.edges();
+            ((right, y + (receiver_y - y) * TENTHS_AT_EDGE / 10), Head::Hollow)
         }
         Fate::Lost { .. } => return None,
     };
+
     let style = match frame.pace.slow_delay(message) {
         _ if message.routine && !frame.scene.lesson.has_message(message.id) => Line::Thin,
         Some(_) if message.routine => Line::Solid,
         Some(_) => Line::Slow,
-        None if is_beside_the_point(frame, message) => Line::Thin,
+        None if is_background(frame, message) => Line::Thin,
         None => Line::Solid,
     };
-    Some(arrow(frame, message, (line, style, head), &[message]))
+    Some(arrow(frame, message, (Segment::new((x, y), end), style, head), &[message]))
 }
 
-/// True if a crowded figure has no caption about a message, nor a violation that it causes.
-fn is_beside_the_point(frame: &Frame<'_>, message: &Message<'_>) -> bool {
+/// Returns `true` for a message between servers that doesn't matter to the story of a crowded
+/// figure. It is drawn thinly, so that the others stand out.
+fn is_background(frame: &Frame<'_>, message: &Message<'_>) -> bool {
     const CROWDED: usize = 12;
     let scene = frame.scene;
+
     let ends = [(Some(message.sent_at), message.from), (message.fate.at(), message.to)];
     let mut steps = frame.story.steps.iter();
     let is_told =
@@ -161,92 +188,11 @@ fn is_beside_the_point(frame: &Frame<'_>, message: &Message<'_>) -> bool {
     let is_cause = scene.chain.links.iter().any(|link| scene.message_of(link) == Some(message.id));
     let has_client = scene.is_client(message.from) || scene.is_client(message.to);
     let is_needed = is_told || is_cause || has_client || scene.lesson.has_message(message.id);
+
     frame.chosen.messages.len() >= CROWDED && frame.chosen.detail == Detail::Lesson && !is_needed
 }
 
-/// One arrow for messages that are lost together.
-fn dropped(frame: &Frame<'_>, lost: &[&Message<'_>]) -> Option<Arrow> {
-    let first = nearest(frame, lost)?;
-    let (x1, y1) = start(frame, first)?;
-    let to_y = frame.lanes.y(first.to)?;
-    let Fate::Lost { at, why } = first.fate else { return None };
-    let drop_x = frame.axis.x(at);
-    let wall = wall_between(frame, (x1, y1), to_y, at);
-    let reach = (to_y - y1).abs();
-    let slope = |height: Px| (height * 3 / 10).max(140);
-    let end = match (why, wall) {
-        (DropCause::Down, _) => {
-            let y2 = if to_y > y1 { to_y - 220 } else { to_y + 220 };
-            (drop_x.max(x1 + 60), y2)
-        }
-        (DropCause::Partition | DropCause::Cut, Some(y)) => {
-            let x = if drop_x > x1 + 60 {
-                x1 + (drop_x - x1) * (y - y1).abs() / reach.max(1)
-            } else {
-                x1 + slope((y - y1).abs())
-            };
-            (x.max(x1 + 60), y)
-        }
-        (
-            DropCause::Partition
-            | DropCause::Loss
-            | DropCause::Directed
-            | DropCause::Cut
-            | DropCause::Corrupted
-            | DropCause::Congestion
-            | DropCause::NoLink
-            | DropCause::LinkClosed
-            | DropCause::Reset
-            | DropCause::Superseded
-            | DropCause::PowerLost,
-            _,
-        ) => {
-            let far = if drop_x > x1 + 60 { drop_x - x1 } else { slope(reach) * 10 / 6 };
-            on_the_way(frame, (x1, y1), (far, to_y - y1))
-        }
-    };
-    // The cross stays within the fault.
-    let ends = frame.scene.conditions.iter().filter(|fault| fault.from <= at);
-    let healed = ends.filter_map(|fault| fault.to).filter(|to| *to > at).min();
-    let end = (healed.map_or(end.0, |to| end.0.min(frame.axis.x(to) - 30)), end.1);
-    let is_vertical = is_coarse(frame) && drop_x - x1 < STEEP;
-    let end = (if is_vertical { x1 } else { end.0.min(frame.axis.edges().1 - 80).max(x1) }, end.1);
-    Some(arrow(frame, first, (Segment::new((x1, y1), end), Line::Dashed, Head::Cross), lost))
-}
-
-/// Where a lost message ends: after the middle if possible, and between lanes.
-fn on_the_way(frame: &Frame<'_>, (x1, y1): (Px, Px), (dx, dy): (Px, Px)) -> (Px, Px) {
-    let at = |tenths: Px| ((x1 + dx * tenths / 10).max(x1 + 60), y1 + dy * tenths / 10);
-    let is_free =
-        |tenths: &Px| frame.lanes.list.iter().all(|lane| (lane.y - at(*tenths).1).abs() >= 180);
-    at([6, 5, 7, 4, 8, 3].into_iter().find(is_free).unwrap_or(6))
-}
-
-/// The lost message with the nearest receiver.
-fn nearest<'m, 'a>(frame: &Frame<'_>, lost: &[&'m Message<'a>]) -> Option<&'m Message<'a>> {
-    let distance = |message: &&&Message<'_>| {
-        let ys = (frame.lanes.y(message.from), frame.lanes.y(message.to));
-        if let (Some(a), Some(b)) = ys { (a - b).abs() } else { Px::MAX }
-    };
-    lost.iter().min_by_key(distance).copied()
-}
-
-/// The height of the first wall on the way.
-fn wall_between(frame: &Frame<'_>, (x1, y1): (Px, Px), to_y: Px, at: Instant) -> Option<Px> {
-    let x = frame.axis.x(at).max(x1);
-    let mut ys: Vec<Px> = walls::walls(frame)
-        .iter()
-        .map(|(wall, _)| wall)
-        .filter(|wall| wall.span.x <= x && x <= wall.span.right())
-        .flat_map(|wall| &wall.walls)
-        .map(|wall| wall.mid_y())
-        .filter(|y| (y1 < *y && *y < to_y) || (to_y < *y && *y < y1))
-        .collect();
-    ys.order_by(|y| (y - y1).abs());
-    ys.first().copied()
-}
-
-/// The arrow of a message, which stands for `all`.
+/// Builds the arrow of a message that stands for `all`, with its tooltip and the data for the player.
 pub(super) fn arrow(
     frame: &Frame<'_>,
     message: &Message<'_>,
@@ -257,6 +203,7 @@ pub(super) fn arrow(
     let name = |id| words::name(&scene.trace.node_list, id);
     let from = name(message.from);
     let to = all.iter().map(|m| name(m.to)).collect::<Vec<_>>();
+
     let what = if message.label.is_empty() || message.label == message.kind {
         message.kind.to_owned()
     } else {
@@ -275,6 +222,7 @@ pub(super) fn arrow(
         words::and_list(&to),
         words::moment(message.sent_at)
     );
+
     let mut data = vec![
         ("data-t", message.sent_at.to_string().replace(" ms", "")),
         ("data-from", from),
@@ -282,6 +230,7 @@ pub(super) fn arrow(
     ];
     data.extend(message.epoch.map(|epoch| ("data-epoch", epoch.to_string())));
     data.push(("data-state", state.to_owned()));
+
     let token = token(frame, message);
     let id = format!("msg-{}", message.id);
     let messages = all.iter().map(|message| message.id).collect();

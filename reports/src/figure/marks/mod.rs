@@ -12,6 +12,7 @@ mod elections;
 mod health;
 mod joint;
 pub(crate) mod losses;
+mod lost_messages;
 mod majorities;
 mod members;
 mod message_labels;
@@ -37,7 +38,7 @@ pub(crate) use losses::sentence;
 pub(crate) use message_labels::DUPLICATE;
 pub(crate) use network_faults::last_bracket;
 
-use crate::figure::choose::Panel;
+use crate::figure::choose::PanelKind;
 use crate::figure::layout::{self, Frame, Mark, Plot, SnapshotLine};
 
 type Kind = fn(&Frame<'_>) -> Vec<Mark>;
@@ -71,7 +72,7 @@ const DETECTION: &[Kind] = &[detection::marks, steps::marks];
 
 /// The plot of a frame, with the lines of these snapshots.
 pub(crate) fn plot(frame: &Frame<'_>, snapshots: Vec<SnapshotLine>) -> Plot {
-    let kinds = if frame.chosen.panel == Panel::Detection { DETECTION } else { KINDS };
+    let kinds = if frame.chosen.panel == PanelKind::Detection { DETECTION } else { KINDS };
     let mut marks: Vec<Mark> = kinds.iter().flat_map(|kind| kind(frame)).collect();
     marks.extend(snapshots.into_iter().map(Mark::Snapshot));
     let plot = layout::place(frame.empty_plot(), marks);

@@ -1,4 +1,5 @@
-//! Faults of the network that are no partitions: brackets below the axis.
+//! Draws network faults other than partitions, such as delays and losses. Each one gets a *bracket*
+//! below the axis, which spans its time.
 
 use sim_engine::FaultView;
 
@@ -8,46 +9,67 @@ use crate::svg::{Font, Px, Rect, Token};
 use crate::words;
 use crate::words::fault_words;
 
+/// From the axis down to each row of brackets. A bracket takes the first row that is free.
+const ROW_DROPS: [Px; 3] = [260, 430, 600];
+const HEIGHT: Px = 80;
+const WIDTH_MIN: Px = 10;
+/// The space that two brackets leave between them.
+const GAP_X: Px = 10;
+const GAP_Y: Px = 20;
+
+/// From the end of a bracket to its label, if that is on the bracket, and if it is beside it.
+const LABEL_INSET: Px = 60;
+const LABEL_GAP: Px = 30;
+const LABEL_COST_MAX: i64 = 300;
+
 /// The brackets, each with its description on it or beside it.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
     let marks = brackets(frame).into_iter().flat_map(|(bracket, text)| {
         let tag = Tag::new(text, Font::SMALL, Token::Fault);
-        let rect = bracket.rect;
-        let y = bracket.rect.mid_y();
-        let w = tag.rect.w;
+        let (rect, width) = (bracket.rect, tag.rect.w);
+        let y = rect.mid_y();
+
+        let on = along((rect.x + LABEL_INSET, rect.right() - LABEL_INSET), y, width);
+        let beside = [(rect.right() + LABEL_GAP, y, 0), (rect.x - LABEL_GAP - width, y, 1)];
         let label = Label::new(Rank::Interval)
-            .form(tag.clone().on(Home::Rule), along((rect.x + 60, rect.right() - 60), y, w), 300)
-            .form(tag, [(rect.right() + 30, y, 0), (rect.x - 30 - w, y, 1)], 300);
+            .form(tag.clone().on(Home::Rule), on, LABEL_COST_MAX)
+            .form(tag, beside, LABEL_COST_MAX);
         [Mark::Bracket(bracket), label.into()]
     });
     marks.collect()
 }
 
-/// The brackets in up to three rows, with their descriptions.
+/// The brackets of the visible faults, with their descriptions.
 pub(super) fn brackets(frame: &Frame<'_>) -> Vec<(Bracket, String)> {
     let mut brackets: Vec<(Bracket, String)> = Vec::new();
     let shown = frame.scene.conditions.iter().filter(|it| frame.chosen.shows_span(it.from, it.to));
-    for (i, condition) in shown.enumerate() {
-        let Some(text) = words_of(frame.scene, condition) else { continue };
-        let (x1, x2) = frame.across(condition.from, condition.to);
-        let text = in_full(frame.scene, condition, x2 - x1).unwrap_or(text);
-        let rows = [260, 430, 600].map(|dy| Rect::new(x1, frame.top + dy, (x2 - x1).max(10), 80));
-        let is_free =
-            |row: &Rect| !brackets.iter().any(|it| it.0.rect.grown(10, 20).overlaps(*row));
-        let rect = rows.into_iter().find(is_free).unwrap_or(rows[2]);
+
+    for (condition, number) in shown.zip(1..) {
+        let Some(short_text) = words_of(frame.scene, condition) else { continue };
+        let (left, right) = frame.across(condition.from, condition.to);
+        let text = in_full(frame.scene, condition, right - left).unwrap_or(short_text);
+
+        let width = (right - left).max(WIDTH_MIN);
+        let rows = ROW_DROPS.map(|drop| Rect::new(left, frame.top + drop, width, HEIGHT));
+        let free = rows.into_iter().find(|row| {
+            brackets.iter().all(|(other, _)| !other.rect.grown(GAP_X, GAP_Y).overlaps(*row))
+        });
+        let [.., last_row] = rows;
+        let rect = free.unwrap_or(last_row);
+
         let title = format!("{text} from {}", words::moment(condition.from));
-        let id = format!("fault-network-{}", i + 1);
+        let id = format!("fault-network-{number}");
         brackets.push((Bracket { id, rect, is_open: frame.is_open(condition.to), title }, text));
     }
     brackets
 }
 
-/// The height of the lowest bracket.
+/// The y of the lowest bracket.
 pub(crate) fn last_bracket(frame: &Frame<'_>) -> Option<Px> {
     brackets(frame).iter().map(|(bracket, _)| bracket.rect.y).max()
 }
 
-/// The full description of a fault, if it fits well on a bracket of this width.
+/// The full description of a fault, if it takes at most half of a bracket of this width.
 fn in_full(scene: &Scene<'_>, condition: &Condition<'_>, width: Px) -> Option<String> {
     let FaultView::Network { .. } = condition.view else { return None };
     let mut events = scene.events_between(condition.from, condition.from);

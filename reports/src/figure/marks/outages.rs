@@ -10,7 +10,7 @@ use crate::lang::fragment;
 use crate::sort::Sort;
 use crate::story::outages::{Explained, Kind, Reason};
 use crate::story::{Scene, Window, episode};
-use crate::svg::{Font, Rect, Token};
+use crate::svg::{Font, Px, Rect, Token};
 use crate::words;
 
 /// The most outages of a figure, and the most parts of them for which the axis makes room.
@@ -20,10 +20,14 @@ const ROOMS_MAX: usize = 4;
 const SHARE_DIVISOR: u64 = 25;
 const COLORS: Colors = Colors { ground: Token::FaultTint, edge: Token::Fault, ink: Token::Ink };
 
-/// Parts in a row with one reason, and their time without what lies between them.
+/// A part must be this much wider than its label, and the axis tries to give it twice that.
+const PADDING: Px = 60;
+
+/// Consecutive parts of an outage that have the same reason.
 #[derive(Clone, Copy, Debug)]
 struct Stretch<'s> {
     span: Window,
+    /// The total time of the parts, without the short ones that interrupt them.
     nanos: u64,
     reason: &'s Reason,
 }
@@ -33,11 +37,13 @@ fn shown<'s>(scene: &'s Scene<'_>, chosen: &Chosen) -> Vec<&'s Explained> {
     if !scene.is_about_outages() {
         return Vec::new();
     }
+
     // A violation among many faults needs all the room.
     let is_crowded = scene.violation.is_some() && episode::is_needed(scene);
     if is_crowded || sources::is_below_clients(scene) {
         return Vec::new();
     }
+
     let is_shown = |found: &&Explained| {
         let time = &found.outage.time;
         let is_explained = found.parts.iter().any(|part| part.reason.kind != Kind::Work);
@@ -71,15 +77,24 @@ fn visible(explained: &Explained) -> Vec<Stretch<'_>> {
     stretches
 }
 
-/// From the longest to the shortest.
-fn texts(stretch: &Stretch<'_>) -> [String; 4] {
-    let length = words::length(stretch.nanos);
-    let clause = format!("{length}: {}", stretch.reason.clause);
-    match stretch.reason.option() {
-        Some(option) => {
-            [format!("{clause} ({option})"), clause, format!("{length}: {option}"), length]
-        }
-        None => [clause.clone(), clause.clone(), clause, length],
+/// The ways to label a stretch, from the longest to the shortest.
+struct Texts {
+    full: String,
+    without_setting: String,
+    /// The shortest text that still gives a reason.
+    brief: String,
+    length: String,
+}
+
+impl Texts {
+    fn of(stretch: &Stretch<'_>) -> Self {
+        let length = words::length(stretch.nanos);
+        let clause = format!("{length}: {}", stretch.reason.clause);
+        let (full, brief) = match stretch.reason.option() {
+            Some(setting) => (format!("{clause} ({setting})"), format!("{length}: {setting}")),
+            None => (clause.clone(), clause.clone()),
+        };
+        Self { full, without_setting: clause, brief, length }
     }
 }
 
@@ -99,8 +114,9 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
             if left < right {
                 let rect = Rect { x: left, w: right - left, ..whole };
                 let note = note_below(&stretch, rect);
-                has_reason |= note.is_some() || fits(&texts(&stretch)[2], rect);
-                parts.extend(strips::part(rect, texts(&stretch), COLORS));
+                let Texts { full, without_setting, brief, length } = Texts::of(&stretch);
+                has_reason |= note.is_some() || fits(&brief, rect);
+                parts.extend(strips::part(rect, [full, without_setting, brief, length], COLORS));
                 parts.extend(note.map(Mark::Label));
             }
         }
@@ -117,31 +133,43 @@ pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
 }
 
 fn fits(text: &str, rect: Rect) -> bool {
-    Font::SMALL.width(text) + 60 < rect.w
+    Font::SMALL.width(text) + PADDING < rect.w
 }
 
 /// The reason below a part that has room only for its length.
 fn note_below(stretch: &Stretch<'_>, rect: Rect) -> Option<Label> {
-    let [_, _, shortest, length] = texts(stretch);
+    const DROP: Px = 80;
+    const INDENT: Px = 150;
+    const SHIFT_PER_COST: Px = 20;
+    const COST_MAX: i64 = 300;
+
     // The name of a setting is never translated.
     let option = stretch.reason.option();
     let text = option.map_or(stretch.reason.clause.clone(), |name| fragment(name.into()));
     let tag = Tag::new(text, Font::SMALL, Token::Ink);
-    let lefts = [rect.x, rect.x + 150, rect.mid_x() - tag.rect.w / 2, rect.right() - tag.rect.w];
-    let spots = lefts.map(|left| (left, rect.bottom() + 80, i64::from((left - rect.x).abs() / 20)));
-    // A longer note would stand below the next part.
-    (fits(&length, rect) && !fits(&shortest, rect) && tag.rect.w < 3 * rect.w / 2)
-        .then(|| Label::new(Rank::Wait).form(tag, spots, 300))
+
+    // A note that is much longer than its part would seem to belong to the next one.
+    let Texts { brief, length, .. } = Texts::of(stretch);
+    if !fits(&length, rect) || fits(&brief, rect) || tag.rect.w >= 3 * rect.w / 2 {
+        return None;
+    }
+
+    let lefts = [rect.x, rect.x + INDENT, rect.mid_x() - tag.rect.w / 2, rect.right() - tag.rect.w];
+    let spots = lefts.map(|left| {
+        (left, rect.bottom() + DROP, i64::from((left - rect.x).abs() / SHIFT_PER_COST))
+    });
+    Some(Label::new(Rank::Wait).form(tag, spots, COST_MAX))
 }
 
 /// The room for the labels of the longest parts.
 pub(crate) fn rooms(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Room> {
     let mut all: Vec<Stretch<'_>> = shown(scene, chosen).into_iter().flat_map(visible).collect();
     all.order_by(|stretch| Reverse(stretch.nanos));
+
     let room = |stretch: &Stretch<'_>| Room {
         from: stretch.span.from.max(chosen.from),
         to: stretch.span.to.min(chosen.to),
-        width: Font::SMALL.width(&texts(stretch)[2]) + 120,
+        width: Font::SMALL.width(&Texts::of(stretch).brief) + 2 * PADDING,
     };
     all.iter().take(ROOMS_MAX).map(room).filter(|room| room.from < room.to).collect()
 }

@@ -1,99 +1,127 @@
-//! Synced writes that matter to the story, and writes lost in a crash.
+//! Draws a small cylinder where a write reaches the disk, and a red one where a crash loses it.
+//!
+//! A run syncs far more often than a figure can show, so only the most relevant syncs get one.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use sim_engine::{EventId, EventKind, Instant, NodeId, TraceEvent};
+use sim_engine::{EventId, EventKind, Instant, NodeId, TraceEvent, VecMap};
 
 use crate::figure::layout::{Frame, Label, Mark, Movable, Rank, Stored, Tag};
 use crate::preset::Detail;
-use crate::sort::{IntoSet, Sort};
+use crate::sort::Sort;
 use crate::story::Scene;
 use crate::svg::{Font, Px, Token, cut};
 use crate::words;
 
-/// The maximum number of cylinders.
-const STORED_MAX: usize = 8;
-/// The maximum width of a label.
-const LABEL_MAX: Px = 1_700;
+const CYLINDERS_MAX: usize = 8;
+const HALF_WIDTH: Px = 65;
+/// How far below (or above) its lane a cylinder may stand, and what each distance costs.
+const OFFSETS: [(Px, i64); 4] = [(210, 0), (-310, 6), (330, 8), (-420, 9)];
+/// A cylinder is left out if its best spot costs this much.
+const COST_MAX: i64 = 800;
+const LABEL_WIDTH_MAX: Px = 1_700;
 
-/// A relevant sync, or a write lost in a crash.
-struct Moment {
+/// A sync, or a crash that loses writes.
+struct DiskEvent<'a> {
     event: EventId,
     node: NodeId,
     at: Instant,
-    label: String,
-    is_lost: bool,
-    relevance: u8,
+    /// What was written. This can be empty.
+    label: &'a str,
+    relevance: Relevance,
 }
 
-/// A cylinder at each sync that a step or a drawn message depends on, and at lost writes.
+/// Why an event gets a cylinder, from the weakest reason to the strongest.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Relevance {
+    ReleasesMessage,
+    AtStep,
+    LeadsToViolation,
+    Lost,
+}
+
+/// The cylinders of the most relevant events, in the order of time.
 pub(super) fn marks(frame: &Frame<'_>) -> Vec<Mark> {
-    let mut moments = moments(frame);
-    moments.order_by(|moment| (std::cmp::Reverse(moment.relevance), moment.event));
-    moments.truncate(STORED_MAX);
-    moments.order_by(|moment| moment.event);
-    moments.iter().filter_map(|moment| cylinder(frame, moment)).collect()
+    let mut events = disk_events(frame);
+    events.order_by(|it| (Reverse(it.relevance), it.event));
+    events.truncate(CYLINDERS_MAX);
+
+    events.order_by(|it| it.event);
+    events.iter().filter_map(|event| cylinder(frame, event)).collect()
 }
 
-fn moments(frame: &Frame<'_>) -> Vec<Moment> {
+fn disk_events<'a>(frame: &Frame<'a>) -> Vec<DiskEvent<'a>> {
     let scene = frame.scene;
-    let is_full = frame.chosen.detail == Detail::Full;
-    let steps: BTreeSet<(NodeId, Instant)> = frame
-        .story
-        .steps
-        .iter()
-        .filter(|step| is_full || step.is_about_disk(scene))
-        .filter_map(|step| Some((step.node?, step.at)))
-        .into_set();
-    let drawn = frame.chosen.messages.iter().map(|i| &scene.messages[*i]);
-    let drawn: BTreeSet<(NodeId, Instant)> =
-        drawn.filter(|m| !m.routine).map(|m| (m.from, m.sent_at)).into_set();
-    let mut written: Vec<(NodeId, Instant, &str)> = Vec::new();
-    let mut waiting: BTreeSet<NodeId> = BTreeSet::new();
-    let mut moments = Vec::new();
-    for event in scene.events().filter(|event| event.node.is_some()) {
-        let Some(node) = event.node else { continue };
-        // A lazy write is synced with a forced one, which is the one that the node waits for.
-        if let EventKind::Written { label, forced } = &event.what
-            && (*forced || !waiting.contains(&node))
-        {
-            waiting.extend(forced.then_some(node));
-            written.retain(|(other, ..)| *other != node);
-            written.push((node, event.at, label));
-        }
-        if matches!(event.what, EventKind::Synced { .. } | EventKind::Crashed { .. }) {
-            waiting.remove(&node);
-        }
-        let is_lost = matches!(event.what, EventKind::Crashed { writes_lost: 1.., .. });
-        if !(is_lost || matches!(event.what, EventKind::Synced { .. }))
-            || !frame.chosen.explains(event.at)
-        {
-            continue;
-        }
-        if is_lost && !is_full && is_harmless_loss(scene, event) {
-            continue;
-        }
+    let mut last_writes = LastWrites::default();
+    let mut found = Vec::new();
 
-        let last = written.iter().find(|(other, ..)| *other == node);
-        let last = lost_write(scene, event).or(last.map(|(_, began, label)| (*began, *label)));
-        let Some((began, label)) = last else { continue };
-        let here = (node, event.at);
-        let relevance = if is_lost {
-            4
-        } else if scene.chain.events.contains(&event.id) {
-            3
-        } else if steps.contains(&here) {
-            2
-        } else {
-            u8::from(is_full && drawn.contains(&here))
-        };
-        // A sync without delay is not shown.
-        if relevance > 0 && began < event.at {
-            let label = label.to_owned();
-            moments.push(Moment { event: event.id, node, at: event.at, label, is_lost, relevance });
+    for event in scene.events() {
+        let Some(node) = event.node else { continue };
+        last_writes.note(node, event);
+        let Some(relevance) = relevance(frame, event) else { continue };
+
+        // Of the writes that a crash loses, name the last forced one, or else the last one.
+        let lost = lost_writes(scene, event).min_by_key(|write| !write.is_forced);
+        let write = lost.or(last_writes.by_node.get(&node).copied());
+
+        // A write that takes no time isn't worth a mark.
+        if let Some(Write { label, .. }) = write.filter(|write| write.at < event.at) {
+            found.push(DiskEvent { event: event.id, node, at: event.at, label, relevance });
         }
     }
-    moments
+    found
+}
+
+/// Returns why an event should get a cylinder, or `None` if it shouldn't.
+fn relevance(frame: &Frame<'_>, event: &TraceEvent) -> Option<Relevance> {
+    let scene = frame.scene;
+    let is_full = frame.chosen.detail == Detail::Full;
+    let is_loss = matches!(event.what, EventKind::Crashed { writes_lost: 1.., .. });
+    let is_sync = matches!(event.what, EventKind::Synced { .. });
+    if !(is_loss || is_sync) || !frame.chosen.explains(event.at) {
+        return None;
+    }
+
+    let mut steps =
+        frame.story.steps.iter().filter(|it| (it.node, it.at) == (event.node, event.at));
+    let drawn = frame.chosen.messages.iter().map(|index| &scene.messages[*index]);
+    let mut sent = drawn.filter(|it| (Some(it.from), it.sent_at) == (event.node, event.at));
+
+    if is_loss {
+        (is_full || !is_harmless_loss(scene, event)).then_some(Relevance::Lost)
+    } else if scene.chain.events.contains(&event.id) {
+        Some(Relevance::LeadsToViolation)
+    } else if steps.any(|step| is_full || step.is_about_disk(scene)) {
+        Some(Relevance::AtStep)
+    } else {
+        (is_full && sent.any(|message| !message.routine)).then_some(Relevance::ReleasesMessage)
+    }
+}
+
+/// Follows the events of a run, to know which write each sync is for.
+#[derive(Default)]
+struct LastWrites<'a> {
+    by_node: VecMap<NodeId, Write<'a>>,
+    /// The nodes that are waiting for the sync of a forced write.
+    waiting: BTreeSet<NodeId>,
+}
+
+impl<'a> LastWrites<'a> {
+    fn note(&mut self, node: NodeId, event: &'a TraceEvent) {
+        if matches!(event.what, EventKind::Synced { .. } | EventKind::Crashed { .. }) {
+            self.waiting.remove(&node);
+        }
+
+        // A lazy write is synced together with a forced one, which is the one that matters.
+        let Some(write) = Write::of(event) else { return };
+        if write.is_forced {
+            self.waiting.insert(node);
+        }
+        if write.is_forced || !self.waiting.contains(&node) {
+            self.by_node.insert(node, write);
+        }
+    }
 }
 
 /// True if a crash of a script only loses writes that the node didn't wait for, such as the commit
@@ -103,15 +131,23 @@ fn is_harmless_loss(scene: &Scene<'_>, crash: &TraceEvent) -> bool {
     scene.script.is_some() && scene.violation.is_none() && !is_forced
 }
 
-/// A write that has not reached the disk.
-struct LostWrite<'a> {
+#[derive(Clone, Copy)]
+struct Write<'a> {
     at: Instant,
     label: &'a str,
+    /// Whether the node waits until the write is on disk.
     is_forced: bool,
 }
 
+impl<'a> Write<'a> {
+    fn of(event: &'a TraceEvent) -> Option<Self> {
+        let EventKind::Written { label, forced } = &event.what else { return None };
+        Some(Self { at: event.at, label, is_forced: *forced })
+    }
+}
+
 /// The writes that a crash loses, the last one first.
-fn lost_writes<'a>(scene: &Scene<'a>, crash: &TraceEvent) -> impl Iterator<Item = LostWrite<'a>> {
+fn lost_writes<'a>(scene: &Scene<'a>, crash: &TraceEvent) -> impl Iterator<Item = Write<'a>> {
     let count = match crash.what {
         EventKind::Crashed { writes_lost, .. } => usize::try_from(writes_lost).unwrap_or(0),
         _ => 0,
@@ -119,34 +155,32 @@ fn lost_writes<'a>(scene: &Scene<'a>, crash: &TraceEvent) -> impl Iterator<Item 
 
     let earlier = scene.events_back_from(crash.at);
     let own = earlier.filter(|event| event.node == crash.node && event.id < crash.id);
-    let writes = own.filter_map(|event| {
-        let EventKind::Written { label, forced } = &event.what else { return None };
-        Some(LostWrite { at: event.at, label, is_forced: *forced })
-    });
-    writes.take(count)
+    own.filter_map(Write::of).take(count)
 }
 
-/// Of the writes that a crash loses, the last forced one, or else the last one.
-fn lost_write<'a>(scene: &Scene<'a>, crash: &TraceEvent) -> Option<(Instant, &'a str)> {
-    let write = lost_writes(scene, crash).min_by_key(|write| !write.is_forced)?;
-    Some((write.at, write.label))
-}
-
-/// A cylinder above or below the lane. One that the story needs names its write.
-fn cylinder(frame: &Frame<'_>, moment: &Moment) -> Option<Mark> {
-    let &Moment { node, at, is_lost, .. } = moment;
+/// A cylinder above or below the lane. If the story needs it, a note says what was written.
+fn cylinder(frame: &Frame<'_>, disk_event: &DiskEvent<'_>) -> Option<Mark> {
+    let &DiskEvent { event, node, at, label, relevance } = disk_event;
+    let is_lost = relevance == Relevance::Lost;
     let x = frame.axis.x(at);
     let y = frame.lanes.y(node)?;
+    let token = if is_lost { Token::Fault } else { frame.hue(node, at) };
+
     let name = frame.name(node);
-    let what = if moment.label.is_empty() { "a write" } else { moment.label.as_str() };
+    let what = if label.is_empty() { "a write" } else { label };
     let (fate, state) = if is_lost { ("lost", "not synced") } else { ("synced", "on disk") };
     let title = format!("{name}: {what} {fate} at {}", words::moment(at));
-    let token = if is_lost { Token::Fault } else { frame.hue(node, at) };
-    let id = format!("disk-{name}-{}", moment.event);
-    let stored = Movable::Stored(Stored { id, x, y, token, is_lost, title });
-    let spots = [(210, 0), (-310, 6), (330, 8), (-420, 9)].map(|(dy, cost)| (x - 65, y + dy, cost));
-    let text = cut(&format!("{what} {state}"), Font::SMALL, Font::SMALL.scaled(LABEL_MAX));
-    let is_named = moment.relevance >= 2 && !moment.label.is_empty();
+    let stored = Stored { id: format!("disk-{name}-{event}"), x, y, token, is_lost, title };
+
+    let text = cut(&format!("{what} {state}"), Font::SMALL, Font::SMALL.scaled(LABEL_WIDTH_MAX));
+    let is_named = relevance >= Relevance::AtStep && !label.is_empty();
     let note = is_named.then(|| Tag::new(text, Font::SMALL, token));
-    Some(Label::new(Rank::Disk).form(stored, spots, 800).with_note(note).into())
+
+    let spots = OFFSETS.map(|(dy, cost)| (x - HALF_WIDTH, y + dy, cost));
+    Some(
+        Label::new(Rank::Disk)
+            .form(Movable::Stored(stored), spots, COST_MAX)
+            .with_note(note)
+            .into(),
+    )
 }

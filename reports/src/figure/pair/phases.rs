@@ -30,49 +30,64 @@ impl Election<'_> {
     }
 }
 
-/// The only node that becomes leader after a time, and at least two phases. The first one begins
-/// with the first candidate and shows the first message of one of the `holders`, the last one shows
-/// the messages that change logs, the others the first message of the new leader.
+/// Returns how a node has become leader `after` a time. The `holders` are the nodes that have the
+/// entry about which the two runs differ.
+///
+/// Returns `None` unless there is exactly one new leader, and it has passed through a suitable
+/// number of phases.
 pub(super) fn of<'s>(
     scene: &'s Scene<'s>,
     after: Instant,
     holders: &[NodeId],
 ) -> Option<Election<'s>> {
-    let later = || scene.states.iter().filter(|state| state.from >= after);
-    let leaders: Vec<_> = later().filter(|state| state.standing.leads).collect();
-    let [leader] = leaders[..] else { return None };
-    let trying = || later().filter(|state| state.standing.class == RoleClass::Candidate);
-    let own = trying().filter(|state| state.node == leader.node && state.from <= leader.from);
-    let mut starts: Vec<_> = own.chain([leader]).map(|it| (it.standing.role, it.from)).collect();
-    starts.dedup_by_key(|(name, _)| *name);
-    starts[0].1 = trying().next()?.from;
-    let phase = |(index, &(name, from)): (usize, &(&'static str, Instant))| {
-        let Some(&(_, to)) = starts.get(index + 1) else {
-            return Phase { name, from, fans: replication(scene, from, Instant::NEVER) };
-        };
-        let first_of = |senders: &[NodeId]| {
-            Fan::all(scene, |it| senders.contains(&it.from) && is_campaign(scene, it, (from, to)))
-                .into_iter()
-                .next()
-        };
-        let fan = if index == 0 { first_of(holders) } else { None };
-        let fan = fan.or_else(|| first_of(&[leader.node]));
-        Phase { name, from, fans: fan.into_iter().collect() }
-    };
-    let fits = (2..=PHASES_MAX).contains(&starts.len());
-    fits.then(|| Election {
-        leader: leader.node,
-        phases: starts.iter().enumerate().map(phase).collect(),
-    })
+    let later = scene.states.iter().filter(|state| state.from >= after);
+    let mut leaders = later.clone().filter(|state| state.standing.leads);
+    let (Some(leader), None) = (leaders.next(), leaders.next()) else { return None };
+
+    // Each role of the winner is a phase. The first one begins when any node becomes a candidate.
+    let mut candidacies = later.filter(|state| state.standing.class == RoleClass::Candidate);
+    let of_winner =
+        candidacies.clone().filter(|it| it.node == leader.node && it.from <= leader.from);
+    let mut phases: Vec<_> = of_winner
+        .chain([leader])
+        .map(|state| Phase { name: state.standing.role, from: state.from, fans: Vec::new() })
+        .collect();
+    phases.dedup_by_key(|phase| phase.name);
+    phases[0].from = candidacies.next()?.from;
+    if !(2..=PHASES_MAX).contains(&phases.len()) {
+        return None;
+    }
+
+    // The last phase shows the messages that change logs, and the others show the winner's first
+    // message. In the first phase, a message from one of the holders is even more telling.
+    let last = phases.len() - 1;
+    phases[last].fans = replication(scene, phases[last].from, Instant::NEVER);
+    for index in 0..last {
+        let during = (phases[index].from, phases[index + 1].from);
+        let of_holder = if index == 0 { first_campaign(scene, holders, during) } else { None };
+        let fan = of_holder.or_else(|| first_campaign(scene, &[leader.node], during));
+        phases[index].fans.extend(fan);
+    }
+    Some(Election { leader: leader.node, phases })
+}
+
+/// The first broadcast that one of the `senders` makes as a candidate between two times.
+fn first_campaign<'s>(
+    scene: &'s Scene<'s>,
+    senders: &[NodeId],
+    during: (Instant, Instant),
+) -> Option<Fan<'s>> {
+    let fans = Fan::all(scene, |it| senders.contains(&it.from) && is_campaign(scene, it, during));
+    fans.into_iter().next()
 }
 
 /// True if a candidate sends a message between two times.
 pub(super) fn is_campaign(
     scene: &Scene<'_>,
     sent: &Message<'_>,
-    during: (Instant, Instant),
+    (from, to): (Instant, Instant),
 ) -> bool {
-    (during.0..during.1).contains(&sent.sent_at)
+    (from..to).contains(&sent.sent_at)
         && scene
             .standing(sent.from, sent.sent_at)
             .is_some_and(|it| it.class == RoleClass::Candidate)

@@ -40,8 +40,9 @@ pub(super) fn greatest_divergence(scene: &Scene<'_>, chosen: &Chosen) -> Option<
 
     for (index, &(node, at, view)) in scene.views.iter().enumerate() {
         current.insert(node, view);
-        let next = scene.views.get(index + 1).map_or(chosen.end_shot, |(_, next, _)| *next);
-        if next == at || !(chosen.from..=chosen.end_shot).contains(&at) || index % stride != 0 {
+        let next = scene.views.get(index + 1).map_or(chosen.last_table_at, |(_, next, _)| *next);
+        if next == at || !(chosen.from..=chosen.last_table_at).contains(&at) || index % stride != 0
+        {
             continue;
         }
 
@@ -50,7 +51,7 @@ pub(super) fn greatest_divergence(scene: &Scene<'_>, chosen: &Chosen) -> Option<
         let starts = !view.cells.is_empty() && is_late_start(scene, at);
         let matters = score >= CONFLICT || (score > 0 && (starts || is_in_fault(scene, at)));
         if matters && best.as_ref().is_none_or(|best| score >= best.score) {
-            best = Some(Interval { from: at, until: next.min(chosen.end_shot), score });
+            best = Some(Interval { from: at, until: next.min(chosen.last_table_at), score });
         }
     }
 

@@ -123,7 +123,7 @@ impl<'t> Logs<'t> {
         let Self { scene, shot, .. } = *self;
         let (server, log) = &shot.nodes[line];
         let name = words::name(&scene.trace.node_list, *server);
-        let snapshot = shot.snapshots.get(server).copied().unwrap_or(0);
+        let snapshot = shot.compacted_until.get(server).copied().unwrap_or(0);
         let gone =
             if self.has_versions { Vec::new() } else { replaced(self.shots, self.which, *server) };
 
@@ -252,7 +252,7 @@ fn cell_width(cell: &SnapshotCell) -> Px {
 fn indices(shot: &Shot, replaced: &BTreeSet<u64>, fit: usize) -> Vec<Option<u64>> {
     let mut all: BTreeSet<u64> =
         shot.logs().iter().flat_map(|log| log.iter().map(|cell| cell.index)).into_set();
-    all.extend(shot.snapshots.values());
+    all.extend(shot.compacted_until.values());
     let all: Vec<u64> = all.into_iter().collect();
 
     // Even a whole log has an ellipsis where its indices skip.

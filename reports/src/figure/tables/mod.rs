@@ -14,5 +14,5 @@ mod titles;
 
 pub(crate) use logs::{CELL_GAP, SIGN};
 pub(crate) use place::{lines, tables, width};
-pub(crate) use rows::{COLUMN_GAP, is_by_rows};
+pub(crate) use rows::{COLUMN_GAP, shows_named_values};
 pub(crate) use snapshots::Shot;

@@ -37,14 +37,14 @@ pub(super) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Option<Vec<Shot>> {
     let baseline = just_before(scene, chosen, fault);
     let initial = claims(scene, baseline);
     let takeover = scene.holdings.iter().find(|holding| {
-        (fault..=chosen.end_shot).contains(&holding.at)
+        (fault..=chosen.last_table_at).contains(&holding.at)
             && initial.iter().any(|(id, slots)| *id == holding.node && !slots.is_owner())
             && holding.slots().is_some_and(Slots::is_owner)
     })?;
 
     // A later crash would show its own result.
     let crashes = scene.downs.iter().map(|down| down.from).filter(|from| *from > takeover.at);
-    let after = crashes.map(|from| before(from, TICK)).fold(chosen.end_shot, Instant::min);
+    let after = crashes.map(|from| before(from, TICK)).fold(chosen.last_table_at, Instant::min);
 
     let moments = [
         (baseline, format!("Before the {}", first_fault_word(scene))),

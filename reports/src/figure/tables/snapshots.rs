@@ -1,5 +1,7 @@
-//! Up to three snapshots of the logs: before the first fault, at the greatest divergence, at the
-//! end.
+//! Chooses the moments for the tables below a timeline, and takes a [`Shot`] of the nodes at each.
+//!
+//! A protocol with logs gets up to three: before the first fault, where the logs differ most, and
+//! at the end. `rows` and `owners` choose the moments for the other protocols.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,25 +28,31 @@ const CONFLICTS_NAMED_MAX: usize = 3;
 /// A run whose logs end at this index or earlier is a short lesson.
 const SHORT_LOG_MAX: u64 = 4;
 
-/// The state of all nodes at one time.
+/// The state of all nodes at one time, before it is laid out as a `layout::Snapshot`.
+///
+/// A shot shows logs, named values or the owners of slots. The fields of the other kinds are empty.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Shot {
     pub(in crate::figure) at: Instant,
     pub(super) title: String,
+
+    /// The log of each node, or `None` if the node is down and its disk is unknown.
     pub(super) nodes: Vec<(NodeId, Option<Vec<Cell>>)>,
-    /// The last index in the snapshot of each node that has one.
-    pub(super) snapshots: BTreeMap<NodeId, u64>,
-    /// The committed entries, if a node has a snapshot.
-    pub(super) decided: BTreeSet<Entry>,
+    /// For each node that has compacted its log, the last index that this has removed.
+    pub(super) compacted_until: BTreeMap<NodeId, u64>,
+    /// The committed entries, which tell what a compacted log contains.
+    pub(super) committed: BTreeSet<Entry>,
     /// The entries that a node marks as committed only because it has overwritten such an entry.
     pub(super) inherited: BTreeSet<Entry>,
-    /// The log index that the text describes.
+    /// The log index that the sentence below the table describes.
     pub(super) difference: Option<u64>,
-    /// Named values, if the nodes have no log.
+
+    /// The named values of each node.
     pub(super) rows: Vec<(NodeId, Option<Vec<Row>>)>,
-    /// The numbers of keys, if it shows them as bars.
+    /// The number of keys of each node, if the table shows those as bars.
     pub(super) keys: BTreeMap<NodeId, i64>,
-    /// True if it shows the owners of slots instead.
+
+    /// Whether the table shows the owners of slots.
     pub(super) of_owners: bool,
 }
 
@@ -59,28 +67,31 @@ impl Shot {
         self.nodes.iter().filter_map(|(node, log)| Some((*node, log.as_ref()?)))
     }
 
-    fn covers(&self, node: NodeId, index: u64) -> bool {
-        self.snapshots.get(&node).is_some_and(|last| index <= *last)
+    fn has_compacted(&self, node: NodeId, index: u64) -> bool {
+        self.compacted_until.get(&node).is_some_and(|last| index <= *last)
     }
 
-    /// The committed entry at an index that the snapshot of a node covers, if it is known.
-    pub(super) fn in_snapshot(&self, node: NodeId, index: u64) -> Option<&Entry> {
-        first_at(&self.decided, index).filter(|_| self.covers(node, index))
+    /// The committed entry at an index that a node has compacted, if it is known.
+    pub(super) fn compacted_entry(&self, node: NodeId, index: u64) -> Option<&Entry> {
+        first_at(&self.committed, index).filter(|_| self.has_compacted(node, index))
     }
 
-    /// True if the log or the snapshot of a node has this entry, or its view omits it.
+    /// Returns `true` if a node has this entry, or may have it in a part of its log that is hidden.
     pub(super) fn has(&self, node: NodeId, log: &[Cell], wanted: &Entry) -> bool {
         match log.iter().find(|cell| cell.index == wanted.index) {
             Some(cell) => entry(cell) == *wanted,
-            None if self.covers(node, wanted.index) => {
-                self.decided.contains(wanted) || self.in_snapshot(node, wanted.index).is_none()
+            // A compacted entry is the committed one, unless we don't know which that is.
+            None if self.has_compacted(node, wanted.index) => {
+                self.committed.contains(wanted)
+                    || self.compacted_entry(node, wanted.index).is_none()
             }
+            // The view of a long log leaves out its first entries.
             None => log.last().is_some_and(|last| last.index > wanted.index),
         }
     }
 }
 
-/// Takes the snapshots; none if all logs stay empty.
+/// Takes the shots of a figure; none if all logs stay empty.
 pub(crate) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
     let lesson = &scene.lesson;
     if !lesson.tables.is_empty() || lesson.omits("tables") {
@@ -89,7 +100,7 @@ pub(crate) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
 
     // The short figure of a script has only tables that show something going wrong.
     let needs_difference = scene.script.is_some() && chosen.detail == Detail::Lesson;
-    if !rows::is_by_rows(scene) {
+    if !rows::shows_named_values(scene) {
         let shots = of_logs(scene, chosen);
         return if needs_difference { with_difference(&shots) } else { shots };
     }
@@ -100,7 +111,7 @@ pub(crate) fn take(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
     if needs_difference && (shots.len() == 1 || is_sparse) { Vec::new() } else { shots }
 }
 
-/// The snapshots that a lesson asks for.
+/// The shots that a lesson asks for.
 fn of_lesson(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
     let lesson = &scene.lesson;
 
@@ -121,23 +132,23 @@ fn of_logs(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Shot> {
         && !scene.lesson.omits("baseline")
     {
         shots.push(match fault.filter(|fault| writes_and_crashes(scene, *fault)) {
-            Some(crash) => shot(scene, crash, "at the crash"),
-            None => shot(scene, at, &format!("before the {}", first_fault_word(scene))),
+            Some(crash) => log_shot(scene, crash, "at the crash"),
+            None => log_shot(scene, at, &format!("before the {}", first_fault_word(scene))),
         });
     }
 
     if let Some(at) = greatest_divergence(scene, chosen)
         && baseline.is_none_or(|baseline| baseline < at)
-        && at < chosen.end_shot
+        && at < chosen.last_table_at
     {
-        shots.push(shot(scene, at, &during(scene, at)));
+        shots.push(log_shot(scene, at, &during(scene, at)));
     }
 
-    shots.push(shot(scene, chosen.end_shot, &end_words(scene, chosen)));
+    shots.push(log_shot(scene, chosen.last_table_at, &end_words(scene, chosen)));
     without_uninformative(scene, shots)
 }
 
-/// The snapshots whose logs differ, and those between which a log loses an entry.
+/// The shots whose logs differ, and those between which a log loses an entry.
 fn with_difference(shots: &[Shot]) -> Vec<Shot> {
     let mut kept = Vec::new();
     for (index, shot) in shots.iter().enumerate() {
@@ -161,17 +172,17 @@ fn last_index(view: Option<&NodeView>) -> Option<u64> {
     view?.cells.last().map(|cell| cell.index)
 }
 
-/// The snapshot at a time, if the nodes have anything to show.
+/// The shot at a time, if the nodes have anything to show.
 pub(crate) fn at(scene: &Scene<'_>, at: Instant) -> Option<Shot> {
     let when = format!("at {}", words::moment(at));
-    if !rows::is_by_rows(scene) {
-        return Some(shot(scene, at, &when));
+    if !rows::shows_named_values(scene) {
+        return Some(log_shot(scene, at, &when));
     }
     let has_values = scene.views.iter().any(|(_, _, view)| !view.rows.is_empty());
     has_values.then(|| rows::shot(scene, at, words::capital(&when)))
 }
 
-/// Removes snapshots with empty logs, and those that repeat the next one. The last one stays.
+/// Removes shots with empty logs, and those that repeat the next one. The last one stays.
 fn without_uninformative(scene: &Scene<'_>, shots: Vec<Shot>) -> Vec<Shot> {
     let mut kept: Vec<Shot> = Vec::new();
     for shot in shots.into_iter().rev() {
@@ -185,7 +196,7 @@ fn without_uninformative(scene: &Scene<'_>, shots: Vec<Shot>) -> Vec<Shot> {
     kept
 }
 
-/// True if two snapshots have the same logs, or describe the same difference.
+/// True if two shots have the same logs, or describe the same difference.
 fn repeats(scene: &Scene<'_>, shot: &Shot, next: &Shot) -> bool {
     let [said, said_next] = [shot, next].map(|shot| {
         let alone = std::slice::from_ref(shot);
@@ -196,7 +207,7 @@ fn repeats(scene: &Scene<'_>, shot: &Shot, next: &Shot) -> bool {
     next.nodes == shot.nodes || (said == said_next && is_alike)
 }
 
-fn shot(scene: &Scene<'_>, at: Instant, when: &str) -> Shot {
+fn log_shot(scene: &Scene<'_>, at: Instant, when: &str) -> Shot {
     let nodes = scene.trace.node_list.ids().filter(|id| holds_cells(scene, *id));
     let nodes = nodes.map(|id| (id, cells(scene, id, at)));
     let title = format!("{} {when}", scene.trace.lexicon.cells);
@@ -204,11 +215,11 @@ fn shot(scene: &Scene<'_>, at: Instant, when: &str) -> Shot {
 
     for (id, _) in &shot.nodes {
         let last = scene.holding(*id, at).map_or(0, Holding::snapshot_index);
-        shot.snapshots.extend((last > 0).then_some((*id, last)));
+        shot.compacted_until.extend((last > 0).then_some((*id, last)));
     }
 
-    if !shot.snapshots.is_empty() {
-        shot.decided = committed(scene, at);
+    if !shot.compacted_until.is_empty() {
+        shot.committed = committed(scene, at);
     }
     if scene.violation.is_some() {
         shot.inherited = commit_marks(scene, at).inherited;
@@ -239,7 +250,7 @@ pub(super) fn is_late_start(scene: &Scene<'_>, at: Instant) -> bool {
     scene.downs.iter().any(|down| !down.is_crash && down.to == Some(at))
 }
 
-/// A time shortly before a fault, after the last drawn event.
+/// A time shortly before a fault: a third of the way back to the last drawn event, at most.
 pub(super) fn just_before(scene: &Scene<'_>, chosen: &Chosen, fault: Instant) -> Instant {
     let drawn = chosen.messages.iter().flat_map(|i| crate::figure::choose::moments_of(scene, *i));
     let last = drawn.filter(|at| *at < fault).max().unwrap_or(chosen.from);
@@ -278,6 +289,6 @@ fn missing_index(scene: &Scene<'_>, shot: &Shot) -> Option<u64> {
     let first = missing.next()?;
 
     // A short lesson is about its latest write, a violation about the first entry that is missing.
-    let is_lesson = scene.violation.is_none() && longest.last()?.index <= SHORT_LOG_MAX;
-    Some(missing.rfind(|cell| is_lesson && cell.epoch == first.epoch).unwrap_or(first).index)
+    let is_short_lesson = scene.violation.is_none() && longest.last()?.index <= SHORT_LOG_MAX;
+    Some(missing.rfind(|cell| is_short_lesson && cell.epoch == first.epoch).unwrap_or(first).index)
 }

@@ -60,7 +60,7 @@ fn disagreement(scene: &Scene<'_>, shot: &Shot, index: u64, committed: &BTreeSet
 
     // A long log shows only its end, which a short one may not reach.
     let ends = logs.iter().filter_map(|log| log.last().map(|cell| cell.index));
-    if let Some(end) = ends.min().filter(|end| end + 1 < index && shot.snapshots.is_empty()) {
+    if let Some(end) = ends.min().filter(|end| end + 1 < index && shot.compacted_until.is_empty()) {
         return format!("The shortest of the {word} ends at {}.", positions.words(end));
     }
 
@@ -88,7 +88,7 @@ fn groups_at(shot: &Shot, index: u64) -> Vec<Group> {
     let mut groups: Vec<Group> = Vec::new();
     for (node, log) in shot.known_logs() {
         let in_log = log.iter().find(|cell| cell.index == index).map(entry);
-        let entry = in_log.or_else(|| shot.in_snapshot(node, index).cloned());
+        let entry = in_log.or_else(|| shot.compacted_entry(node, index).cloned());
         match groups.iter_mut().find(|group| group.entry == entry) {
             Some(group) => group.size += 1,
             None => groups.push(Group { entry, size: 1 }),
@@ -106,7 +106,7 @@ fn agreement(scene: &Scene<'_>, shot: &Shot, gone: &[Entry]) -> String {
     let positions = Positions::of(scene.trace);
     let ends = shot.known_logs().map(|(node, log)| {
         let last = log.last().map(|cell| cell.index);
-        last.max(shot.snapshots.get(&node).copied()).unwrap_or(0)
+        last.max(shot.compacted_until.get(&node).copied()).unwrap_or(0)
     });
     let ends: Vec<u64> = ends.collect();
 
@@ -118,7 +118,7 @@ fn agreement(scene: &Scene<'_>, shot: &Shot, gone: &[Entry]) -> String {
         return format!("The {word} agree up to {}.", positions.words(*index));
     }
 
-    let is_empty = logs.iter().all(|log| log.is_empty()) && shot.snapshots.is_empty();
+    let is_empty = logs.iter().all(|log| log.is_empty()) && shot.compacted_until.is_empty();
     match (gone, logs.len()) {
         ([], 2..) if is_empty => format!("The {word} are empty."),
         ([], 1) => format!("Only one of the {word} is available."),

@@ -46,10 +46,10 @@ pub(super) fn end_words(scene: &Scene<'_>, chosen: &Chosen) -> String {
     let crashes = scene.downs.iter().filter(|down| down.is_crash);
     let restarted = crashes.filter_map(|down| down.to).filter(|to| *to <= chosen.to).max();
 
-    match (is_in_fault(scene, chosen.end_shot), healed, restarted) {
+    match (is_in_fault(scene, chosen.last_table_at), healed, restarted) {
         (false, Some(_), _) if restarted <= healed => "after the heal".to_owned(),
         (false, _, Some(_)) => "after the restart".to_owned(),
-        _ => during(scene, chosen.end_shot),
+        _ => during(scene, chosen.last_table_at),
     }
 }
 
