@@ -3,6 +3,7 @@
 //! This file declares them. For three-phase commit, `suspicions` finds the transactions that a
 //! limit has affected, and `with_limits` marks the violations that concern those transactions.
 
+mod case;
 pub(super) mod suspicions;
 pub(super) mod with_limits;
 

@@ -95,7 +95,7 @@ impl FactInvariant<RedisNode> for ConfigEpochOrder {
             Some((last, earlier)) => {
                 let name = look.node_list().name(look.node);
                 let why = format!("{name} replaces configuration {last} by {epoch}");
-                let has_forgotten = self.unsaved.has(look.node);
+                let has_forgotten = self.unsaved.has_old_file(look.node);
                 Err(Violation::new(why, [earlier, event])
                     .exempt_if(has_forgotten, known_limits::UNSAVED.reason))
             }

@@ -96,7 +96,7 @@ impl FactInvariant<RedisNode> for OneVotePerEpoch {
 
     fn check(&mut self, fact: &Fact, event: EventId, look: &Look<'_, RedisNode>) -> Checked {
         self.unsaved.note(fact, look);
-        let has_forgotten = self.unsaved.has(look.node);
+        let has_forgotten = self.unsaved.has_old_file(look.node);
         let Fact::Sentinel(SentinelEvent::VoteForLeader { leader, epoch, .. }) = fact else {
             return Ok(false);
         };

@@ -1,15 +1,18 @@
-//! The promoted servers that a Sentinel has made replicas again.
+//! Recognizes a new master that a Sentinel has made a replica again.
+//!
+//! `REPLICAOF` carries no epoch, so a server also obeys a Sentinel whose configuration is outdated.
+//! That can be the leader of an earlier failover that is still reconfiguring servers, or a Sentinel
+//! that has missed the failover and tries to correct a "wrong" role.
 
 use sim_engine::{Delivery, Instant, Look, NodeId, Reads, VecMap};
 
 use super::reverted::{Assignment, assignment};
 use crate::redis::RedisNode;
 use crate::redis::facts::Fact;
-use crate::redis::sentinel::evidence::hellos::Hellos;
-use crate::redis::sentinel::evidence::hellos::View;
+use crate::redis::sentinel::evidence::hellos::{Hellos, View};
 use crate::redis::sentinel::known_limits;
 
-/// `REPLICAOF` has no epoch, so a server also obeys a Sentinel with an old configuration.
+/// The `REPLICAOF` commands of Sentinels, as far as they have undone a promotion.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Demotions {
     /// The servers whose last change of role was a promotion by a Sentinel, and its time.
@@ -48,6 +51,8 @@ impl Demotions {
             self.choices.insert(delivery.from, Choice { server, at: delivery.at });
             return;
         };
+
+        // The server is told to follow a master, which only matters if it has been promoted.
         let Some(promoted_at) = self.promoted.remove(&server) else { return };
         if let Some(choice) = self.choices.get(&delivery.from)
             && choice.server == master
@@ -64,9 +69,12 @@ impl Demotions {
         if !look.has(Reads::FACTS) {
             return;
         }
+
         for (_, server, _) in look.sent().filter(|(.., sent)| assignment(sent).is_some()) {
             self.known_epochs.insert((look.node, server), hellos.known_epoch(look));
         }
+
+        // A change of role for any other reason makes the record of this server obsolete.
         for (_, fact) in look.facts() {
             match fact {
                 Fact::Demoted { .. } | Fact::ReplicaOf { .. } => {

@@ -1,4 +1,7 @@
-//! The servers that Sentinels have dropped at `SENTINEL RESET`, or have never discovered.
+//! Recognizes a server that keeps the wrong master because no Sentinel knows about it.
+//!
+//! Sentinels only discover the servers that their master lists as its replicas. So a server that
+//! follows another master stays unknown if `SENTINEL RESET` has dropped it, or if it was never found.
 
 use std::collections::BTreeSet;
 
@@ -17,9 +20,9 @@ use crate::redis::state::Reply;
 /// What each Sentinel can know of the servers.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Forgotten {
-    /// The servers that it has not discovered since its last reset.
+    /// For each Sentinel, the servers that it hasn't discovered again since its last reset.
     dropped: VecMap<NodeId, BTreeSet<NodeId>>,
-    /// Those that its master has listed since its start, and those in its file at that start.
+    /// For each Sentinel, the servers in its file at its start, and those listed to it since then.
     told: VecMap<NodeId, BTreeSet<NodeId>>,
 }
 
@@ -55,7 +58,8 @@ impl Forgotten {
         }
     }
 
-    /// The known limit that has left no Sentinel that could reconfigure the server.
+    /// Returns the known limit by which no Sentinel knows about a server. Each of them must either
+    /// have dropped it or never have heard of it.
     pub(crate) fn limit_of(
         &self,
         server: NodeId,
@@ -71,9 +75,12 @@ impl Forgotten {
             if is_monitored {
                 return None;
             }
+
             if self.dropped.get(&node).is_some_and(|dropped| dropped.contains(&server)) {
                 continue;
             }
+
+            // Without a reset, it's a bug if the Sentinel had any way of knowing.
             let first = configured(recovery.node_list(), node);
             let is_told = self.told.get(&node).is_some_and(|told| told.contains(&server));
             if is_told || first.master == server || first.replicas.contains(&server) {

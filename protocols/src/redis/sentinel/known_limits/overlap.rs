@@ -1,32 +1,41 @@
-//! The known ways to two masters in one configuration epoch.
+//! Recognizes the known ways in which two Sentinels name different masters in the same epoch.
+//!
+//! A hello message only replaces a configuration with one of a greater epoch, so such Sentinels
+//! never come to agree. The main cause is an *overlap* of two failovers:
+//!
+//! 1. A leader promotes a replica, but hasn't finished its failover yet.
+//! 2. Another leader restores the old master in a later epoch.
+//! 3. The first leader adopts that epoch, but keeps its own choice. It sees no reason to switch,
+//!    because the old master is still the address that it monitors (`sentinelProcessHelloMessage`).
 
 use std::collections::BTreeSet;
 
 use sim_engine::{Delivery, Look, NodeId, NodeList, VecMap};
 
 use super::unsaved::Unsaved;
+use super::{CONFIGURED, FORCED, OVERLAP, RESET};
 use crate::redis::RedisNode;
 use crate::redis::events::SentinelEvent;
 use crate::redis::facts::Fact;
 use crate::redis::roles::RedisRole;
 use crate::redis::sentinel::evidence::hellos::View;
 use crate::redis::sentinel::evidence::sentinel;
-use crate::redis::sentinel::known_limits;
 use crate::redis::sentinel::start::first_master;
 use crate::redis::state::Hello;
 
 /// The failovers of a run, as far as they can explain two masters in one epoch.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Failovers {
+    /// Each promoted server, with the epoch of its promotion.
     promoted: BTreeSet<Configuration>,
     /// The epochs in which a failover began by command.
     forced: BTreeSet<u64>,
-    /// The choice of a leader, with the epoch of a later failover that it has adopted.
+    /// The choice of each leader that has come to step 3 of an overlap, with the adopted epoch.
     overlapping: BTreeSet<Configuration>,
-    /// The epoch of the last promotion of each leader, with the master that it replaces.
+    /// For each leader, the epoch of its last promotion with the master that this replaces.
     replaced: VecMap<NodeId, Configuration>,
-    /// Those of them to which a leader has returned by `SENTINEL RESET`.
-    abandoned: BTreeSet<Configuration>,
+    /// The entries of `replaced` that became the leader's configuration by `SENTINEL RESET`.
+    after_reset: BTreeSet<Configuration>,
     unsaved: Unsaved,
 }
 
@@ -43,9 +52,11 @@ impl View {
 }
 
 impl Failovers {
+    /// Notes a fact of the node of this step.
     pub(crate) fn record(&mut self, look: &Look<'_, RedisNode>, fact: &Fact) {
         let sentinel = look.node;
         self.unsaved.note(fact, look);
+
         match fact {
             Fact::Sentinel(SentinelEvent::PromotedSlave { of, epoch }) => {
                 self.promoted.insert(Configuration { epoch: *epoch, master: of.node });
@@ -53,7 +64,7 @@ impl Failovers {
             }
             Fact::Sentinel(SentinelEvent::About { name: "+reset-master", of }) => {
                 let replaced = self.replaced.get(&sentinel);
-                self.abandoned.extend(replaced.filter(|old| old.master == of.node));
+                self.after_reset.extend(replaced.filter(|old| old.master == of.node));
             }
             Fact::Sentinel(SentinelEvent::TryFailover { epoch, is_forced: true, .. }) => {
                 self.forced.insert(*epoch);
@@ -62,15 +73,14 @@ impl Failovers {
         }
     }
 
-    /// Notes a failover that restores the old master before the leader of the last one has
-    /// finished. That leader adopts the new epoch, but does not switch: the old master is still its
-    /// address (`sentinelProcessHelloMessage` in `sentinel.c`).
+    /// Notes a hello message, which can lead to step 3 of an overlap.
     pub(crate) fn note(&mut self, delivery: &Delivery<'_, RedisNode>, hello: &Hello) {
         self.unsaved.delivered(delivery);
         let Some(leader) = sentinel(delivery.memory(delivery.to)) else { return };
+
         let choice = leader.current_master();
-        let is_restored = hello.master == leader.master().node && hello.master != choice;
-        if is_restored && hello.config_epoch > leader.config_epoch() {
+        let names_old_master = hello.master == leader.master().node && hello.master != choice;
+        if names_old_master && hello.config_epoch > leader.config_epoch() {
             self.overlapping.insert(Configuration { epoch: hello.config_epoch, master: choice });
         }
     }
@@ -105,23 +115,30 @@ impl Failovers {
         views: [View; 2],
         node_list: &NodeList<RedisRole>,
     ) -> Option<&'static str> {
-        let [View { epoch, .. }, other] = views;
-        let is_configured = |view: &View| first_master(node_list, view.sentinel) == view.master;
-        let is_promoted = |view: &View| self.promoted.contains(&view.configuration());
-        if other.epoch != epoch {
-            None
-        } else if self.overlap(&views).is_some() {
-            Some(known_limits::OVERLAP.reason)
-        } else if views.iter().any(|view| self.abandoned.contains(&view.configuration())) {
-            Some(known_limits::RESET.reason)
-        } else if epoch == 0 && views.iter().all(is_configured) {
-            Some(known_limits::CONFIGURED.reason)
-        } else if !views.iter().all(is_promoted) {
-            None
-        } else if self.forced.contains(&epoch) {
-            Some(known_limits::FORCED.reason)
-        } else {
+        let [one, other] = views;
+        if one.epoch != other.epoch {
+            return None;
+        }
+
+        let epoch = one.epoch;
+        let configurations = views.map(|view| view.configuration());
+        let are_initial = epoch == 0
+            && views.iter().all(|view| first_master(node_list, view.sentinel) == view.master);
+        let are_both_promoted = configurations.iter().all(|it| self.promoted.contains(it));
+
+        if self.overlap(&views).is_some() {
+            Some(OVERLAP.reason)
+        } else if configurations.iter().any(|it| self.after_reset.contains(it)) {
+            Some(RESET.reason)
+        } else if are_initial {
+            Some(CONFIGURED.reason)
+        } else if are_both_promoted && self.forced.contains(&epoch) {
+            Some(FORCED.reason)
+        } else if are_both_promoted {
+            // The epoch had two leaders, and each has promoted a server.
             self.unsaved.limit_of(epoch)
+        } else {
+            None
         }
     }
 }

@@ -1,4 +1,8 @@
-//! The promoted servers that have restarted as replicas.
+//! Recognizes a new master that has restarted as a replica, because its disk lacks the promotion.
+//!
+//! A Sentinel ignores the reply to `CONFIG REWRITE`, and never repeats a promotion. It only counts
+//! such a master as down 20 s later than a silent one. By then, the replicas can have been without
+//! a master for too long to be promoted (`sentinelSelectSlave`).
 
 use sim_engine::{Delivery, Instant, Look, Moment, NodeId, Reads, VecMap};
 
@@ -9,14 +13,12 @@ use crate::redis::message::Message;
 use crate::redis::sentinel::known_limits;
 use crate::redis::state::Command;
 
-/// A Sentinel ignores the reply to `CONFIG REWRITE`, and never repeats a promotion. It considers a
-/// master that reports the role of a replica down only 20 s later than a silent one. The replicas
-/// can have been without a master for too long by then (`sentinelSelectSlave`).
+/// The promotions that Sentinels have made, and those of them that a restart has undone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Reverted {
     /// The servers whose last change of role was a promotion by a Sentinel.
     promoted: VecMap<NodeId, Promotion>,
-    /// Those of them that a fault of the disk has let start as replicas since, and the limit.
+    /// Those of them that have restarted as replicas after a disk fault, with the known limit.
     restarted: VecMap<NodeId, &'static str>,
 }
 
@@ -34,6 +36,7 @@ impl Promotion {
         let is_wiped = look.node_list().wipes(look.node) > self.wipes;
         let has_ignored_sync =
             machine.had_disk_fault(self.at) && look.node_list().has_lost_synced_writes(look.node);
+
         if machine.had_disk_error(self.at) {
             Some(known_limits::REVERTED.reason)
         } else {
@@ -72,14 +75,13 @@ impl Reverted {
     }
 
     pub(crate) fn look(&mut self, look: &Look<'_, RedisNode>) {
-        let is_replica =
-            || server(look.memory(look.node)).is_some_and(|own| own.master().is_some());
         if look.moment == Moment::Boot
             && let Some(limit) = self.promoted.get(&look.node).and_then(|it| it.limit(look))
-            && is_replica()
+            && server(look.memory(look.node)).is_some_and(|own| own.master().is_some())
         {
             self.restarted.insert(look.node, limit);
         }
+
         for (_, fact) in look.facts() {
             match fact {
                 Fact::Demoted { .. } | Fact::ReplicaOf { .. } => self.forget(look.node),
