@@ -21,7 +21,7 @@
 //! The `story` module defines *scene*, *step*, *lesson* and *script*. In addition:
 //!
 //! - A *lane* is the horizontal line of one node, and a *panel* is a set of lanes over one axis.
-//! - A *lens* is a second panel that enlarges a part of the first one, which is then the *overview*.
+//! - A *lens* is a second panel that enlarges a part of the first one, the *overview*.
 //! - A *break* is a piece of the axis in which a long, idle time is compressed.
 //! - A *mark* is anything that a panel draws. A *label* is a mark that can move to make room.
 //! - An event is *decisive* if it must be drawn, and *told* if a caption describes it.

@@ -68,7 +68,8 @@ pub(crate) fn rooms(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Room> {
         });
     }
     for content in &scene.contents {
-        let width = Font::LABEL.width(&values::texts(scene, content)[0]) + VALUE_PADDING;
+        let longest_text = &values::texts(scene, content)[0];
+        let width = Font::LABEL.width(longest_text) + VALUE_PADDING;
         rooms.push(Room { from: content.from, to: content.to, width });
     }
     for down in &scene.downs {
@@ -82,8 +83,9 @@ pub(crate) fn rooms(scene: &Scene<'_>, chosen: &Chosen) -> Vec<Room> {
             to,
             width: words + OPERATION_PADDING,
         }));
-        let wait = clients::wait_of(scene, op).and_then(|(from, ..)| Some((from, op.end?.0)));
-        rooms.extend(wait.map(|(from, to)| Room { from, to, width: BLOCKED_WIDTH }));
+        if let Some(((from, ..), (to, ..))) = clients::wait_of(scene, op).zip(op.end) {
+            rooms.push(Room { from, to, width: BLOCKED_WIDTH });
+        }
     }
 
     for fired in chosen.timers.iter().map(|i| &scene.fired[*i]) {

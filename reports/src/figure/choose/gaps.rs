@@ -2,7 +2,7 @@
 
 use crate::story::{Message, Scene, Window};
 
-/// The most messages that are added to connect two arrows.
+/// The most messages that are added to connect two arrows, not counting a client's request.
 const HOPS_MAX: usize = 3;
 /// The most messages that are added to one figure.
 const ARROWS_MAX: usize = 6;

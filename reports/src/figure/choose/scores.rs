@@ -193,7 +193,7 @@ pub(super) fn is_mentioned(scene: &Scene<'_>, story: &Story, round: &Round) -> b
 }
 
 /// Raises the replies to a relevant request, because even a reply without an effect shows that the
-/// request has arrived. They stay below the request, so that none is drawn without it.
+/// request has arrived. This never lifts a reply as high as its request.
 fn raise_replies(scene: &Scene<'_>, rounds: &mut [Round]) {
     let mut round_by_delivery = EventMap::new(scene.trace);
     for (index, round) in rounds.iter().enumerate() {

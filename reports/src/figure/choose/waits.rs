@@ -1,4 +1,4 @@
-//! Finds the *waits* that a figure measures with a labeled line, such as "1.2 s until n3 is leader".
+//! Finds the *waits* that a figure draws as a labeled line, such as "1.2 s until n3 is leader".
 //!
 //! Most waits begin when a fault begins or ends, and last until a node changes its role.
 

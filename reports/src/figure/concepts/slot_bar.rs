@@ -131,10 +131,10 @@ fn columns(scene: &Scene<'_>, phases: &[Phase<'_>], width: Px) -> Option<Vec<Col
         let texts = column.cells.iter().map(|cell| cell.words(scene)).chain([column.heading()]);
         column.width = texts.map(|text| NAME.width(&text)).max()? + COLUMN_PADDING;
         spare -= column.width;
+        if spare < 0 {
+            return None;
+        }
         columns.push(column);
-    }
-    if spare < 0 {
-        return None;
     }
 
     let mut left = HEADING_WIDTH;

@@ -1,8 +1,8 @@
 //! A *label* is a mark that can stand in several places, such as the text of an arrow.
 //!
 //! A label has one or more *forms*, for example a long text and a short one, and each form lists
-//! its possible *spots* with their costs. `placer.rs` goes through the labels by their [`Rank`], and
-//! puts the first form that has room at its cheapest spot.
+//! its possible *spots* with their costs. `placer.rs` goes through the labels by their [`Rank`],
+//! and puts the first form that has room at its cheapest spot.
 
 use sim_engine::{EventId, Instant, NodeId};
 

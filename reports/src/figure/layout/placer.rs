@@ -1,6 +1,7 @@
 //! Gives each label the cheapest of its places that is still free, in the order of their ranks.
 //!
-//! A message whose label has no room is removed.
+//! A spot's cost is its own, plus [`LINE_COST`] for each line that would cross the label there. If
+//! a needed label has no room, the plot records it, and `panel.rs` then removes its arrow.
 
 use super::labels::Form;
 use super::obstacles::{LINE_COST, crossings};
@@ -71,27 +72,26 @@ impl Placer {
 
     fn place(&mut self, label: Label) {
         let fan = label.fan.map(|fan| (fan, label.text()));
-        let equal = self.fans.iter().filter(|(other, _)| Some(other) == fan.as_ref());
-        let equal: Vec<Rect> =
-            equal.map(|(_, rect)| rect.grown(REPEAT_APART, REPEAT_APART)).collect();
-        let is_repeated = !equal.is_empty();
-
-        // A text that its fan already has is repeated only far from that, where no line crosses.
+        let twins = self.fans.iter().filter(|(other, _)| Some(other) == fan.as_ref());
+        let twins: Vec<Rect> = twins.map(|(_, area)| *area).collect();
         let found = label.forms.iter().find_map(|form| {
             let (spot, cost) = self.cheapest(form, label.note.as_ref())?;
-            let (area, _) = form.mark.area(spot);
-            let is_far = !equal.iter().any(|near| near.overlaps(area));
-            (!is_repeated || (is_far && cost < LINE_COST)).then_some((form, spot))
+            (twins.is_empty() || is_worth_repeating(form, spot, cost, &twins))
+                .then_some((form, spot))
         });
 
+        // A label without room is only missed if no twin says the same.
         let Some((form, spot)) = found else {
-            if !is_repeated && let Some(events) = label.needed_by.as_ref() {
+            if twins.is_empty()
+                && let Some(events) = label.needed_by.as_ref()
+            {
                 self.plot.omitted.push(label.text());
                 self.plot.unlabeled.extend(events);
             }
             return;
         };
 
+        // A text refers to its event, so that a slide can hide it until that has happened.
         let mark = match (form.mark.clone(), label.needed_by.iter().flatten().min()) {
             (Movable::Tag(tag), Some(first)) => tag.about(*first).into(),
             (mark, _) => mark,
@@ -151,6 +151,7 @@ impl Placer {
                 let is_late = self.plot.discs.iter().any(|it| it.y == y && it.x > rect.x);
                 DISORDER_COST * i64::from(is_late)
             }
+            // Arrows may cross the line of a wait, so each one only costs 1, to break ties.
             Movable::Wait(_, ends) => self.obstacles.cost(wait_area(*ends, y), home)? / LINE_COST,
             Movable::Tag(_) if home != Home::Bar => GUIDE_COST * crossings(&self.guides, rect),
             Movable::Tag(_) | Movable::Stored(_) | Movable::Ballot(..) => 0,
@@ -184,6 +185,8 @@ impl Placer {
     fn put_tag(&mut self, mut tag: Tag) {
         let is_crossed = self.obstacles.cost(tag.rect, tag.home) != Some(0)
             || crossings(&self.guides, tag.rect) > 0;
+
+        // Text on a line or a pattern always needs the box, and text on a colored bar never does.
         tag.ground = tag.ground.or(match tag.home {
             Home::Rule | Home::Wall | Home::Band => Some(Token::Bg),
             Home::Free => is_crossed.then_some(Token::Bg),
@@ -191,6 +194,7 @@ impl Placer {
             Home::Bar | Home::Strip => None,
         });
 
+        // Within a partition, the background is shaded.
         let is_shaded = self.plot.walls.iter().any(|wall| wall.span.holds(tag.rect));
         if is_shaded && tag.edge.is_none() && tag.ground == Some(Token::Bg) {
             tag.ground = Some(Token::Surf);
@@ -199,6 +203,15 @@ impl Placer {
     }
 }
 
+/// A *twin* is a placed label with the same text in the same fan. The text is only repeated far
+/// from all of them, at a spot that no line crosses.
+fn is_worth_repeating(form: &Form, spot: Spot, cost: i64, twins: &[Rect]) -> bool {
+    let (area, _) = form.mark.area(spot);
+    let is_far = twins.iter().all(|twin| !twin.grown(REPEAT_APART, REPEAT_APART).overlaps(area));
+    is_far && cost < LINE_COST
+}
+
+/// The form of a note beside the area of its label. At most two lines may cross it.
 fn note_beside(rect: Rect, note: Tag) -> Form {
     let y = rect.mid_y();
     let on_right = (rect.right() + NOTE_GAP, y, 0);

@@ -66,8 +66,8 @@ fn rosters<'a>(scene: &Scene<'a>) -> Option<Vec<Roster<'a>>> {
             let Meaning::Members { name, before, now } = meaning else { continue };
 
             // The first report about a set also tells us its members until then.
-            for roster in &mut rosters {
-                if roster.sets.iter().all(|set| set.name != *name) {
+            if rosters[0].sets.iter().all(|set| set.name != *name) {
+                for roster in &mut rosters {
                     roster.sets.push(Set { name, members: before });
                 }
             }

@@ -192,7 +192,7 @@ fn is_background(frame: &Frame<'_>, message: &Message<'_>) -> bool {
     frame.chosen.messages.len() >= CROWDED && frame.chosen.detail == Detail::Lesson && !is_needed
 }
 
-/// Builds the arrow of a message that stands for `all`, with its tooltip and the data for the player.
+/// Builds the arrow of a message that stands for `all`, with its tooltip and data attributes.
 pub(super) fn arrow(
     frame: &Frame<'_>,
     message: &Message<'_>,

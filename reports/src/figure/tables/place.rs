@@ -30,7 +30,7 @@ const RING_DROP: Px = 130;
 /// The minimum distance of the rings.
 const RINGS_APART: Px = 220;
 
-/// The names of the tables, which no node has.
+/// The names of the tables. If the nodes are called A, B and C, these start at X instead.
 fn letters(frame: &Frame<'_>) -> impl Iterator<Item = char> + use<> {
     let is_taken = frame.scene.trace.node_list.find("A").is_some();
     let instead = is_taken.then_some('X'..='Z').into_iter().flatten();
@@ -77,6 +77,7 @@ pub(crate) fn tables(
     // The sentences share whatever width the tables leave.
     let spare = fill(&mut tables, scene, shots, &committed, right - left);
     let spare_each = spare.max(0) / count_px(shots.len()).max(1);
+    // A lesson can omit them, and a table of versions needs none.
     let has_sentences = !scene.lesson.omits("summaries") && !logs::has_versions(scene);
 
     let (mut x, mut y) = (left, top);
@@ -93,6 +94,7 @@ pub(crate) fn tables(
             table.sentence = wrap(&words, Font::NOTE, room, SENTENCE_LINES_MAX);
         }
 
+        // The sentence can have made the table wider, up to its `room`.
         bottom = bottom.max(y + height(table));
         x += (room + GAP_MIN).min(width(table) + GAP_MAX);
     }
@@ -148,13 +150,17 @@ fn height(table: &Snapshot) -> Px {
 
 /// The width of a table with its title, notes and sentence.
 pub(crate) fn width(table: &Snapshot) -> Px {
-    let values = table.table.iter().flat_map(|rows| &rows.widths).map(|width| width + COLUMN_GAP);
+    // A table has either named values or logs, so one of these two is 0.
+    let columns = table.table.iter().flat_map(|values| &values.widths);
+    let of_values: Px = columns.map(|width| width + COLUMN_GAP).sum();
     let logs = table.rows.iter().map(|row| {
         let cells = table.columns.iter().take(row.cells.len()).map(|(_, width)| width + CELL_GAP);
         cells.sum::<Px>() + Font::AXIS.width(&row.note)
     });
-    let rows = table.name_width + ROW_PADDING + logs.fold(values.sum(), Px::max);
+    let of_logs = logs.max().unwrap_or(0);
 
+    let body = table.name_width + ROW_PADDING + of_values.max(of_logs);
     let title = TABLE_TITLE_INDENT + Font::TABLE.width(&table.title);
-    table.sentence.iter().map(|line| Font::NOTE.width(line)).fold(rows.max(title), Px::max)
+    let sentence = table.sentence.iter().map(|line| Font::NOTE.width(line)).max().unwrap_or(0);
+    body.max(title).max(sentence)
 }
