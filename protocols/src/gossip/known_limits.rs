@@ -10,6 +10,7 @@ pub(super) const NO_ANTI_ENTROPY: Limit = Limit::named("rumor-misses-nodes")
 
 pub(super) const NO_SWIM: Limit = Limit::named("no-member-lists")
     .of(&["membership-convergence"])
-    .because("without SWIM, nodes have no member lists");
+    .because("without SWIM, nodes have no member lists")
+    .note("The invariant then has nothing to compare, so it is never actually violated.");
 
 pub(super) const ALL: &[Limit] = &[NO_ANTI_ENTROPY, NO_SWIM];

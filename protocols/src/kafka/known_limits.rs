@@ -31,11 +31,13 @@ pub(super) const UNCLEAN: Limit = Limit::named("automatic-unclean-election")
     .note("The new leader comes from outside the ISR and the ELR.")
     .example("run kafka-isolated-leader");
 
-pub(super) const RESUMED_EPOCH: Limit =
-    Limit::named("resumed-leader-epoch").of(&["log-matching"]).because(
+pub(super) const RESUMED_EPOCH: Limit = Limit::named("resumed-leader-epoch")
+    .of(&["log-matching"])
+    .because(
         "a controller that ZooKeeper elects after the restart of a leader lets it go on in its \
          leader epoch, although it may have lost records (KafkaController)",
-    );
+    )
+    .example("run scenarios/tests/testdata/known-limits/resumed-leader-epoch.json");
 
 pub(super) const REQUESTED: Limit = Limit::named("requested-unclean-election")
     .of(&["acknowledged-writes-survive"])

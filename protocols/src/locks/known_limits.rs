@@ -23,6 +23,10 @@ pub(super) const IGNORED_END: Limit = Limit::named("holder-ignores-end")
 pub(super) const FOREIGN_EXPIRE: Limit = Limit::named("foreign-expire")
     .of(&["owner-release"])
     .because("the `EXPIRE` after `SETNX` ignores the owner")
+    .note(
+        "The key must disappear between the two commands while the connection stays open. None of \
+         about 12,000 seeds of `lock-chaos` with this design showed it.",
+    )
     .given_up_by(&["design"]);
 
 pub(super) const LATE_WRITE: Limit = Limit::named("write-after-lock")

@@ -32,7 +32,8 @@ pub(super) const COUNTERS: Limit = Limit::named("versions-from-counters")
 pub(super) const PARTIAL_WRITE: Limit = Limit::named("read-after-partial-write")
     .of(&["requests-answered", "operations-succeed"])
     .because("after a partial write, a read that waits for W equal copies never ends")
-    .given_up_by(&["reads"]);
+    .given_up_by(&["reads"])
+    .example("run scenarios/tests/testdata/known-limits/read-after-partial-write.json");
 
 pub(super) const CLOCKS: Limit = Limit::named("versions-from-clocks")
     .of(&["linearizability", "regularity"])

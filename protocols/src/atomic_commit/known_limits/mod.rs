@@ -51,7 +51,8 @@ pub(super) const NO_TAKEOVER: Limit = Limit::named("takeover-blocked")
 
 pub(super) const WAITS_IN_DOUBT: Limit = Limit::named("waits-in-doubt")
     .of(&["non-blocking"])
-    .because("participants in doubt wait while faults last (Skeen 1982)");
+    .because("participants in doubt wait while faults last (Skeen 1982)")
+    .example("run scenarios/tests/testdata/known-limits/waits-in-doubt.json");
 
 pub(super) const OF_TWO_PHASES: &[Limit] = &[NO_COORDINATOR];
 

@@ -30,7 +30,7 @@ pub(crate) struct DirtyServers {
     received: VecMap<NodeId, Zxid>,
     /// The learners that have just been told to cut into that SNAP.
     cutting: Vec<NodeId>,
-    /// The servers whose history has begun with such a snapshot since then.
+    /// The servers whose history begins with a snapshot that should have been cut.
     dirty: BTreeSet<NodeId>,
 }
 
@@ -88,7 +88,7 @@ impl DirtyServers {
 
 /// An invariant that compares histories, which a dirty server violates.
 pub(crate) trait Affected: FactInvariant<ZabNode> {
-    /// Returns `true` if a violation with this fact among its witnesses has that cause.
+    /// Returns `true` if a dirty server explains a violation with this fact as a witness.
     fn is_dirty(_: &Fact, look: &Look<'_, ZabNode>, servers: &DirtyServers) -> bool {
         servers.contains(look.node)
     }
@@ -99,7 +99,8 @@ impl Affected for StateMachineSafety {}
 impl Affected for LeaderCompleteness {}
 
 impl Affected for Durability {
-    /// A quorum must have the transaction on disk all the same, but after different histories.
+    /// A dirty server only excuses that the histories before a transaction differ. So a quorum must
+    /// still have the transaction itself, and one of those servers or the leader must be dirty.
     fn is_dirty(fact: &Fact, look: &Look<'_, ZabNode>, servers: &DirtyServers) -> bool {
         let (epoch, zxid) = match *fact {
             Fact::HistoryCommitted { epoch, last, .. } => (epoch, last),
@@ -117,7 +118,7 @@ impl Affected for Durability {
     }
 }
 
-/// Such an invariant with the known limit.
+/// Checks an [`Affected`] invariant, and marks the violations that a dirty server has caused.
 #[derive(Debug, Default)]
 pub(crate) struct WithDirtySnapshots<I> {
     condition: I,
@@ -155,6 +156,8 @@ impl<I: Affected> Invariant<ZabNode> for WithDirtySnapshots<I> {
                 self.dirty_facts.insert(event);
             }
             let result = self.condition.check(fact, event, look);
+
+            // `Ok(false)` means that the invariant doesn't apply to this fact.
             self.exercised += u64::from(result != Ok(false));
             if let Err(violation) = result {
                 let is_dirty = violation.witness.iter().any(|id| self.dirty_facts.contains(id));

@@ -6,7 +6,7 @@ use sim_engine::{
     Delivery, Instant, Invariant, InvariantInfo, Key, Moment, NodeId, VecMap, Violation,
 };
 
-use super::{Findings, violation};
+use super::violation;
 use crate::kit::safety;
 use crate::redis::RedisNode;
 use crate::redis::admin::Admin;
@@ -140,9 +140,9 @@ impl ReshardingKeepsKeys {
         items: &[(Key, Item)],
         keys: &Keyspace,
         look: &Step<'_>,
-    ) -> Findings {
-        // The slot of each lost key, with the known limit that explains the loss.
-        let mut lost = Vec::new();
+    ) -> Result<(), Violation> {
+        // The slots of the lost keys, by the known limit that explains their loss.
+        let mut lost: VecMap<Option<&'static str>, Vec<u16>> = VecMap::new();
         for (key, item) in items.iter().filter(|(key, _)| keys.get(*key).is_none()) {
             self.exercised += 1;
             let limit = match self.move_of(look.node, *key) {
@@ -150,18 +150,18 @@ impl ReshardingKeepsKeys {
                 Some(Moved { old_copy: Some(_), .. }) => Some(OLD_SNAPSHOT.reason),
                 _ => self.limit_of_unmoved_key(slot_of(*key), owner, look),
             };
-            lost.push((slot_of(*key), limit));
+            lost.entry(limit).or_default().push(slot_of(*key));
         }
 
-        // Each cause gets a violation of its own, starting with the losses that are bugs.
-        let limits = [REVERTED, OLD_SNAPSHOT, LOST_MIGRATION, FORGOTTEN_IMPORT, VOTES_KEPT];
-        let mut findings = Findings::default();
-        for exemption in [None].into_iter().chain(limits.map(|limit| Some(limit.reason))) {
-            let slots = lost.iter().filter(|(_, limit)| *limit == exemption).map(|(slot, _)| *slot);
-            findings
-                .extend(loss(slots.collect(), look).map(|loss| Violation { exemption, ..loss }));
+        // Only one cause is reported. A bug comes first, and then the limits in this order.
+        let order = [REVERTED, OLD_SNAPSHOT, LOST_MIGRATION, FORGOTTEN_IMPORT, VOTES_KEPT];
+        let first = lost.into_iter().min_by_key(|(exemption, _)| {
+            exemption.map(|reason| order.iter().position(|limit| limit.reason == reason))
+        });
+        match first {
+            Some((exemption, slots)) => Err(Violation { exemption, ..loss(slots, look) }),
+            None => Ok(()),
         }
-        findings
     }
 
     /// Returns the known limit by which the node of this step loses a slot to `owner` with a key
@@ -198,14 +198,14 @@ impl ReshardingKeepsKeys {
 }
 
 /// The violation for lost keys, given the slot of each.
-fn loss(mut slots: Vec<u16>, look: &Step<'_>) -> Option<Violation> {
-    let keys = Some(slots.len()).filter(|keys| *keys > 0)?;
+fn loss(mut slots: Vec<u16>, look: &Step<'_>) -> Violation {
+    let keys = slots.len();
     slots.sort_unstable();
     slots.dedup();
     let slots: Slots = slots.into_iter().map(|slot| slot..slot + 1).collect();
     let is_deletion = |fact: &Fact| matches!(fact, Fact::Cluster(ClusterFact::KeysDeleted { .. }));
     let event = look.facts().find(|(_, fact)| is_deletion(fact)).map_or(look.event, |(id, _)| id);
-    Some(violation(look, event, &format!("loses slots {slots} and deletes their keys: {keys}")))
+    violation(look, event, &format!("loses slots {slots} and deletes their keys: {keys}"))
 }
 
 impl Invariant<RedisNode> for ReshardingKeepsKeys {
@@ -309,7 +309,7 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
                 }
             }
             Some(Arrival::Claim { owner, items }) => {
-                return self.check(owner, &items, keys, look).result();
+                return self.check(owner, &items, keys, look);
             }
         }
         Ok(())

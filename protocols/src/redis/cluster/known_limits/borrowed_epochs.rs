@@ -1,7 +1,7 @@
 //! Recognizes a table in which a node has an epoch that it only passed on for its master.
 //!
-//! The packets of a replica carry the epoch of its master. A receiver that still considers the
-//! sender a master takes that epoch for the sender's own. That is the known limit `borrowed-epoch`.
+//! The packets of a replica carry the epoch of its master, and a receiver takes that epoch for the
+//! sender's own. That is the known limit `borrowed-epoch`.
 
 use sim_engine::{Delivery, NodeId, Recovery};
 

@@ -1,4 +1,8 @@
-//! Two replicas that follow each other, and how they have come to.
+//! Recognizes two nodes that have become replicas of each other, which leaves their shard without
+//! a master.
+//!
+//! That is no bug if an administrator has caused it with `CLUSTER REPLICATE`. It is also a known
+//! limit if each has given way to the other because of a borrowed epoch (`borrowed_epochs`).
 
 use std::collections::BTreeSet;
 
@@ -12,12 +16,13 @@ use crate::redis::invariants::slot;
 use crate::redis::message::Message;
 use crate::redis::state::cluster::ClusterCommand;
 
+/// Records why each replica follows its master.
 #[derive(Debug, Default)]
 pub(crate) struct Cycles {
     /// The nodes that were sent `CLUSTER REPLICATE`.
     reassigned: Vec<NodeId>,
     updates: BTreeSet<Update>,
-    /// The master on the disk of each replica.
+    /// By node, the master that its disk names while it is a replica.
     choices: Vec<Option<Choice>>,
 }
 
@@ -92,7 +97,7 @@ impl Cycles {
 
     /// The epoch in the `UPDATE` after which a replica has turned to this master.
     fn announced_epoch(&self, replica: NodeId, master: NodeId) -> Option<u32> {
-        let choice = (*self.choices.get(replica.index())?)?;
+        let choice = self.choices.get(replica.index()).copied().flatten()?;
         if choice.master == master { choice.announced } else { None }
     }
 }

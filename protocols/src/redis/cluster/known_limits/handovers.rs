@@ -28,7 +28,7 @@ struct Assignment {
     owner: String,
     /// The `currentEpoch` of the first later `nodes.conf` in which the node owns the slot.
     known_epoch: Option<u32>,
-    /// The epoch and the sender of the greatest rival claim that has reached the node since then.
+    /// The epoch and the owner of the greatest rival claim that has reached the node since then.
     rival: Option<(u32, NodeId)>,
 }
 
@@ -82,9 +82,10 @@ impl Handovers {
             has_taken_slot && has_given_it_back && has_source_let_go
         });
 
-        let is_claimed = servers(node_list).any(|node| {
-            table(node, recovery).is_some_and(|table| table.map.owner(slot) == Some(node))
-        });
-        is_left_to_each_other && !is_claimed
+        is_left_to_each_other && !servers(node_list).any(|node| claims(node, slot, recovery))
     }
+}
+
+fn claims(node: NodeId, slot: u16, recovery: &Recovery<'_, RedisNode>) -> bool {
+    table(node, recovery).is_some_and(|table| table.map.owner(slot) == Some(node))
 }

@@ -221,11 +221,13 @@ pub(super) const PREVIOUS_SHARD: Limit = Limit::named("data-of-previous-shard")
     .witness("scenarios/tests/testdata/regressions/cluster-foreign-key-is-reported.json")
     .example("run scenarios/tests/testdata/regressions/cluster-foreign-key-is-reported.json");
 
-pub(super) const NO_SLOTS: Limit =
-    Limit::named("takeover-without-slots").of(&["keys-at-owner"]).because(
+pub(super) const NO_SLOTS: Limit = Limit::named("takeover-without-slots")
+    .of(&["keys-at-owner"])
+    .because(
         "a replica keeps its keys if it takes over from a node without slots (Redis, cluster.c, \
          clusterFailoverReplaceYourMaster)",
-    );
+    )
+    .example("run scenarios/tests/testdata/known-limits/takeover-without-slots.json");
 
 pub(super) const NOT_DELETED: Limit = Limit::named("promoted-before-deletions")
     .of(&["keys-at-owner"])

@@ -1,8 +1,8 @@
 //! Recognizes the wrong owners of slots that gossip is known not to correct.
 //!
-//! A node only learns the owner of a slot from that owner's own *claim*, which is the list of slots
-//! in each of its packets, or from an `UPDATE` in reply to a wrong claim. A view can therefore stay
-//! wrong if the owner is down, if no node claims the slot, or if the receiver ignores the claim.
+//! Apart from commands, a node learns the owner of a slot from that owner's *claim*, which is the
+//! list of slots in each of its packets, or from an `UPDATE` in reply to a wrong claim. So a view
+//! can stay wrong if the owner is down, if no node claims the slot, or if the claim is ignored.
 
 use std::ops::Range;
 

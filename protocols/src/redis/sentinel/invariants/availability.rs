@@ -147,7 +147,7 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
             waiting,
             up_to_date: &up_to_date,
             pongs: &self.pongs,
-            has_found_no_replica: exclusions.is_some(),
+            last_attempt_found_none: exclusions.is_some(),
         };
 
         let master = end.node_list().name(waiting.master().node);

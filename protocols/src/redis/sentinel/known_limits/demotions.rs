@@ -46,10 +46,13 @@ impl Demotions {
         let server = delivery.to;
         self.demoted.remove(&server);
 
-        let Assignment::ReplicaOf(master) = assignment else {
-            self.promoted.insert(server, delivery.at);
-            self.choices.insert(delivery.from, Choice { server, at: delivery.at });
-            return;
+        let master = match assignment {
+            Assignment::ReplicaOf(master) => master,
+            Assignment::Master => {
+                self.promoted.insert(server, delivery.at);
+                self.choices.insert(delivery.from, Choice { server, at: delivery.at });
+                return;
+            }
         };
 
         // The server is told to follow a master, which only matters if it has been promoted.
@@ -74,7 +77,8 @@ impl Demotions {
             self.known_epochs.insert((look.node, server), hellos.known_epoch(look));
         }
 
-        // A change of role for any other reason makes the record of this server obsolete.
+        // A server can also change its role without a Sentinel, which makes its entry obsolete.
+        // After a Sentinel's command, `delivered` has removed that entry already.
         for (_, fact) in look.facts() {
             match fact {
                 Fact::Demoted { .. } | Fact::ReplicaOf { .. } => {

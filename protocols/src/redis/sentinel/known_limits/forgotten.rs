@@ -1,7 +1,7 @@
 //! Recognizes a server that keeps the wrong master because no Sentinel knows about it.
 //!
 //! Sentinels only discover the servers that their master lists as its replicas. So a server that
-//! follows another master stays unknown if `SENTINEL RESET` has dropped it, or if it was never found.
+//! follows another master stays unknown if it was never found, or dropped by `SENTINEL RESET`.
 
 use std::collections::BTreeSet;
 

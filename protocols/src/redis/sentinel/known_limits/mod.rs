@@ -84,7 +84,8 @@ pub(super) const UNDISCOVERED: Limit = Limit::named("undiscovered-replica")
         "a replica that no Sentinel has discovered before a failover keeps the old master \
          (Redis, sentinel.c, sentinelRefreshInstanceInfo)",
     )
-    .note("The server is in no Sentinel's file, and the master doesn't list it.");
+    .note("The server is in no Sentinel's file, and the master doesn't list it.")
+    .example("run scenarios/tests/testdata/known-limits/undiscovered-replica.json");
 
 pub(super) const OVERRULED: Limit = Limit::named("demoted-by-earlier-leader")
     .of(&["failed-master-replaced"])
@@ -134,7 +135,7 @@ pub(super) const MOVED_WITHOUT_QUORUM: Limit = Limit::named("moved-without-quoru
     .witness("scenarios/tests/testdata/regressions/sentinel-master-moves-without-quorum.json")
     .example("run scenarios/tests/testdata/regressions/sentinel-master-moves-without-quorum.json");
 
-pub(super) const TOO_OLD: Limit = Limit::named("no-eligible-replica")
+pub(super) const NO_ELIGIBLE_REPLICA: Limit = Limit::named("no-eligible-replica")
     .of(&["failed-master-replaced"])
     .because(
         "a master that is lost during other faults is not replaced if these leave no replica \
@@ -181,7 +182,8 @@ pub(super) const BACKLOG: Limit = Limit::named("too-many-pending-commands")
         "a Sentinel with 100 commands without a reply sends no ping, and so misses a failure \
          (Redis, sentinel.c, sentinelSendPeriodicCommands)",
     )
-    .note("The other Sentinels must be too few for a failover.");
+    .note("The other Sentinels must be too few for a failover.")
+    .example("run scenarios/tests/testdata/known-limits/too-many-pending-commands.json");
 
 pub(super) const TILT: Limit = Limit::named("held-up-by-tilt")
     .of(&["failed-master-replaced"])
@@ -247,7 +249,8 @@ pub(super) const LOST: Limit = Limit::named("rewrite-is-lost")
         "a promoted server restarts as a replica if its disk has lost the rewritten \
          configuration (Redis, sentinel.c, sentinelSendSlaveOf)",
     )
-    .note("The server counts as down 20 s later, when no replica may be promoted any longer.");
+    .note("The server counts as down 20 s later, when no replica may be promoted any longer.")
+    .example("run scenarios/tests/testdata/known-limits/rewrite-is-lost.json");
 
 pub(super) const UNSAVED: Limit = Limit::named("unsaved-configuration")
     .of(&[
@@ -279,7 +282,7 @@ pub(super) const ALL: &[Limit] = &[
     UNAWARE,
     MOVED,
     MOVED_WITHOUT_QUORUM,
-    TOO_OLD,
+    NO_ELIGIBLE_REPLICA,
     UNFINISHED,
     COUNTED_TWICE,
     SPLIT,

@@ -11,7 +11,8 @@ use super::overlap::Failovers;
 use super::reverted::Reverted;
 use super::splits::Splits;
 use super::{
-    BACKLOG, COUNTED_TWICE, MOVED, MOVED_WITHOUT_QUORUM, OVERLAP, SPLIT, TILT, TOO_OLD, UNFINISHED,
+    BACKLOG, COUNTED_TWICE, MOVED, MOVED_WITHOUT_QUORUM, NO_ELIGIBLE_REPLICA, OVERLAP, SPLIT, TILT,
+    UNFINISHED,
 };
 use crate::kit::quorum::majority;
 use crate::redis::RedisNode;
@@ -40,7 +41,7 @@ pub(crate) struct MissedFailover<'a> {
     pub(crate) up_to_date: &'a [&'a Sentinel],
     pub(crate) pongs: &'a Pongs,
     /// Whether one of those Sentinels found no replica to promote at its last attempt.
-    pub(crate) has_found_no_replica: bool,
+    pub(crate) last_attempt_found_none: bool,
 }
 
 /// The evidence for these limits, collected from the messages and facts of a run.
@@ -53,7 +54,7 @@ pub(crate) struct Causes {
     splits: Splits,
     /// Whether an attempt has found no replica, and none has been promoted since. The
     /// `replica-selection` invariant checks that such a report is true.
-    lacks_replica: bool,
+    found_none_since_promotion: bool,
     /// When each leader last saw a promotion.
     promotions: VecMap<NodeId, Instant>,
     /// The nodes that still had a fault during the last recovery.
@@ -96,9 +97,11 @@ impl Causes {
         self.failovers.record(look, fact);
 
         match fact {
-            Fact::Sentinel(SentinelEvent::NoGoodSlave { .. }) => self.lacks_replica = true,
+            Fact::Sentinel(SentinelEvent::NoGoodSlave { .. }) => {
+                self.found_none_since_promotion = true;
+            }
             Fact::Sentinel(SentinelEvent::PromotedSlave { .. }) => {
-                self.lacks_replica = false;
+                self.found_none_since_promotion = false;
                 self.promotions.insert(look.node, look.at);
             }
             Fact::Sentinel(SentinelEvent::TryFailover { epoch, .. }) => {
@@ -123,7 +126,8 @@ impl Causes {
 
 // Judging the end of the run.
 impl Causes {
-    /// Returns the reason of the first known limit that explains the missed failover.
+    /// Returns the reason of the first known limit that explains the missed failover. Several can
+    /// apply at once, and the order only decides which of them is reported.
     pub(crate) fn limit(&self, missed: &MissedFailover<'_>) -> Option<&'static str> {
         self.limit_of_undone_promotion(missed)
             .or_else(|| self.limit_of_unreachable_master(missed))
@@ -156,9 +160,9 @@ impl Causes {
         // Another failover would repair a demotion, so that only counts if no replica is left.
         let view = self.hellos.view_of(missed.waiting.id).filter(|view| view.master == master)?;
         let is_final = missed.is_master_demoted()
-            && self.lacks_replica
+            && self.found_none_since_promotion
             && self.epoch_with_two_masters(missed).is_none()
-            && missed.has_no_candidate();
+            && missed.confirms_no_replica();
         self.demotions.limit_of(view).filter(|_| is_final)
     }
 
@@ -171,25 +175,26 @@ impl Causes {
         // A Sentinel's report that it found no replica isn't enough, so the servers must confirm
         // it. The exception is a clock that has gone back: it stops `INFO`, so the Sentinel can
         // have judged by an old reply.
-        let is_confirmed = missed.has_no_candidate() || missed.had_wrong_clock();
+        let is_confirmed = missed.confirms_no_replica() || missed.had_wrong_clock();
 
-        if has_moved && missed.has_found_no_replica && is_confirmed {
+        if has_moved && missed.last_attempt_found_none && is_confirmed {
             Some(MOVED.reason)
         } else if has_moved && self.lacks_quorum(missed) {
             Some(MOVED_WITHOUT_QUORUM.reason)
-        } else if is_left_out && self.lacks_replica && is_confirmed {
-            Some(TOO_OLD.reason)
+        } else if is_left_out && self.found_none_since_promotion && is_confirmed {
+            Some(NO_ELIGIBLE_REPLICA.reason)
         } else {
             None
         }
     }
 
-    /// Enough Sentinels are running, but too few of them can vote for the waiting one.
+    /// Too few Sentinels can vote for the waiting one.
     fn limit_of_missing_votes(&self, missed: &MissedFailover<'_>) -> Option<&'static str> {
         let end = missed.end;
         let needed = missed.votes_needed();
         let voters = running(end).count();
 
+        // No Sentinel counts both as backlogged and as in TILT, so this can't underflow.
         let backlogged = running(end).filter(|other| is_blinded_by_backlog(other)).count();
         if backlogged > 0 && voters - backlogged - missed.count_in_tilt() < needed {
             return Some(BACKLOG.reason);
@@ -201,7 +206,8 @@ impl Causes {
             return Some(UNFINISHED.reason);
         }
 
-        // A Sentinel that names another master doesn't vote on this one.
+        // A Sentinel that names another master doesn't vote on this one. If that leaves too few,
+        // only the cause of the disagreement can excuse the run, and a split vote can't.
         let views = self.published_views(missed);
         let allies = views.iter().filter(|view| view.master == missed.master()).count();
         if allies < needed {
@@ -209,6 +215,7 @@ impl Causes {
         }
 
         // A split vote only counts if the run ended before the next attempt could have finished.
+        // A Sentinel waits for twice `failover-timeout` before it tries again.
         let split_at = self.splits.last(needed)?;
         let pause = settings(end, missed.waiting).sentinel.failover_timeout.times(2);
         (end.at.since(split_at) <= pause + SLACK + PATIENCE).then_some(SPLIT.reason)
@@ -275,8 +282,8 @@ impl MissedFailover<'_> {
         server(self.end.memory(self.master())).is_some_and(|server| server.master().is_some())
     }
 
-    /// Returns `true` if, for at least one Sentinel, none of the replicas may be promoted.
-    fn has_no_candidate(&self) -> bool {
+    /// Returns `true` if the servers themselves show that a Sentinel has no replica to promote.
+    fn confirms_no_replica(&self) -> bool {
         self.up_to_date.iter().any(|sentinel| !has_candidate(self.end, sentinel, self.pongs))
     }
 
