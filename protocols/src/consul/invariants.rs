@@ -21,8 +21,8 @@ use crate::kit::{
 };
 use crate::raft::{self, Raft};
 use crate::registry::{
-    self, Consistency, DEAD_INSTANCES_REMOVED, LIVE_INSTANCES_LISTED, Registry, RegistryRole,
-    SERVER,
+    self, Consistency, DEAD_INSTANCES_REMOVED, LIVE_INSTANCES_LISTED, NoDelay, Registry,
+    RegistryRole, SERVER,
 };
 
 const CATALOG_LINEARIZABLE: InvariantInfo = safety(
@@ -225,6 +225,8 @@ impl Invariant<ConsulNode> for CatalogLinearizable {
 }
 
 impl Registry for Agent {
+    type Delay = NoDelay;
+
     /// A leader is elected and gossip settles. Then a late `deregister` may have to be overwritten.
     fn bounds(
         config: &ConsulConfig,

@@ -5,16 +5,16 @@
 //! `operations-succeed`, which is suspended whenever `live-instances-listed` is. Eureka does not:
 //! its clients answer from their own copies, so a lookup cannot fail.
 
-use std::marker::PhantomData;
-
 use sim_engine::{
-    DiskSpec, Duration, End, Ending, Instant, Invariant, InvariantInfo, Link, Look, Moment, NodeId,
-    NodeList, OperationRecord, Reads, Recovery, Reply, VecMap, Violation,
+    DiskSpec, Duration, End, Ending, Excuse, Instant, Invariant, InvariantInfo, Link, Look, Moment,
+    Node, NodeId, NodeList, OperationRecord, Reads, Recovery, Reply, VecMap, Violation,
 };
 
 use super::roles::{RegistryRole, instances, servers};
 use crate::kit::time_bounds::Replies;
-use crate::kit::{RecoveryWatch, Service, ServiceNode, liveness, reply_limit, unsettled};
+use crate::kit::{
+    Precondition, RecoveryWatch, Service, ServiceNode, liveness, reply_limit, unsettled,
+};
 
 pub(crate) const LIVE_INSTANCES_LISTED: InvariantInfo = liveness(
     "live-instances-listed",
@@ -29,6 +29,9 @@ pub(crate) const DEAD_INSTANCES_REMOVED: InvariantInfo = liveness(
 
 /// The servers and instances of a registry.
 pub(crate) trait Registry: Service<Role = RegistryRole> {
+    /// Watches for what [`bounds`](Self::bounds) can't foresee.
+    type Delay: Delay<ServiceNode<Self>>;
+
     /// The time after faults until all lists are right, and the timeouts that it depends on.
     fn bounds(
         config: &Self::Config,
@@ -48,6 +51,22 @@ pub(crate) trait Registry: Service<Role = RegistryRole> {
     /// The instances that a server would return; `None` if only lookups show them.
     fn listed(&self) -> Option<&[NodeId]>;
 }
+
+/// An aftereffect of faults that can make servers recover later than their bounds say.
+pub(crate) trait Delay<N: Node>: Precondition<N> {
+    /// How much longer than the bounds it has made this recovery so far.
+    fn length(&self, _recovery: &Recovery<'_, N>) -> Duration {
+        Duration::ZERO
+    }
+}
+
+/// The [`Delay`] of a registry whose bounds cover everything.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NoDelay;
+
+impl<N: Node> Precondition<N> for NoDelay {}
+
+impl<N: Node> Delay<N> for NoDelay {}
 
 fn bounds<R: Registry>(recovery: &Recovery<'_, ServiceNode<R>>) -> Result<Replies, &'static str> {
     R::bounds(recovery.config(), recovery.node_list(), recovery.usual_link(), recovery.usual_disk())
@@ -90,14 +109,14 @@ impl Subject {
 }
 
 #[derive(Debug)]
-struct Lists<R> {
+struct Lists<R: Registry> {
     subject: Subject,
     watch: RecoveryWatch,
     /// The starts and crashes of each node.
     changes: VecMap<NodeId, Vec<(Instant, Subject)>>,
     longest_error: Option<Duration>,
     exercised: u64,
-    registry: PhantomData<R>,
+    delay: R::Delay,
 }
 
 /// The time and the result of a lookup that has succeeded.
@@ -115,16 +134,36 @@ impl<R: Registry> Lists<R> {
             changes: VecMap::new(),
             longest_error: None,
             exercised: 0,
-            registry: PhantomData,
+            delay: R::Delay::default(),
         }
     }
 
     fn check(&mut self, recovery: &Recovery<'_, ServiceNode<R>>) -> Result<(), Violation> {
-        let node_list = recovery.node_list();
         // If the worst case is unknown or beyond the limit, the last quarter counts.
         let wait = bounds::<R>(recovery).ok().map(|bounds| bounds.wait);
         let wait = wait.filter(|wait| *wait <= recovery.window.length());
-        let due = recovery.window.since + wait.unwrap_or_else(|| reply_limit(recovery));
+        let usually_due = recovery.window.since + wait.unwrap_or_else(|| reply_limit(recovery));
+
+        let due = usually_due + self.delay.length(recovery);
+        let mut lookups = recovery.history.operations.iter();
+        if due == usually_due || lookups.any(|record| record.invoked_at >= due) {
+            return self.check_since(due, recovery);
+        }
+
+        // All lookups came too early. If one was wrong, the recovery must go on until a later one
+        // shows whether that was only the delay.
+        self.check_since(usually_due, recovery).inspect_err(|_| {
+            recovery.excuse(Excuse::Time("the servers have recovered late".to_owned()));
+        })
+    }
+
+    /// Checks the lists of the servers, and the lookups that began at or after `due`.
+    fn check_since(
+        &mut self,
+        due: Instant,
+        recovery: &Recovery<'_, ServiceNode<R>>,
+    ) -> Result<(), Violation> {
+        let node_list = recovery.node_list();
         let lookups = recovery.history.operations.iter().filter(|record| record.invoked_at >= due);
         for (instance, number) in instances(node_list).zip(1..) {
             if Subject::of(recovery.is_up(instance)) != self.subject {
@@ -196,10 +235,11 @@ impl<R: Registry> Invariant<ServiceNode<R>> for Lists<R> {
     }
 
     fn reads(&self, _: &R::Config) -> Reads {
-        Reads::INCARNATIONS
+        Reads::INCARNATIONS.and(R::Delay::READS)
     }
 
     fn look(&mut self, look: &Look<'_, ServiceNode<R>>) -> Result<(), Violation> {
+        self.delay.look(look);
         if look.moment != Moment::Step {
             let state = Subject::of(look.moment == Moment::Boot);
             self.changes.entry(look.node).or_default().push((look.at, state));

@@ -13,8 +13,8 @@ mod roles;
 pub(crate) use caller::{Caller, servers_in_turn};
 pub(crate) use facts::{Fact, announce};
 pub(crate) use invariants::{
-    DEAD_INSTANCES_REMOVED, LIVE_INSTANCES_LISTED, Registry, dead_instances_removed,
-    live_instances_listed, suspension,
+    DEAD_INSTANCES_REMOVED, Delay, LIVE_INSTANCES_LISTED, NoDelay, Registry,
+    dead_instances_removed, live_instances_listed, suspension,
 };
 pub use roles::{Admin, ClientSettings, Consistency, InstanceSettings, RegistryRole};
 pub(crate) use roles::{

@@ -79,7 +79,7 @@ impl Instance {
 }
 
 impl Process {
-    fn zookeeper(&self) -> Option<&ZabNode> {
+    pub(super) fn zookeeper(&self) -> Option<&ZabNode> {
         if let Kind::Server(server) = &self.0 { Some(&server.node) } else { None }
     }
 }

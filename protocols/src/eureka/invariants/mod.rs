@@ -11,7 +11,8 @@ use super::server::Process;
 use crate::kit::time_bounds::{Delays, Replies, Timeout};
 use crate::kit::{boxed, safety, to_u64};
 use crate::registry::{
-    self, DEAD_INSTANCES_REMOVED, LIVE_INSTANCES_LISTED, Registry, RegistryRole, instances, servers,
+    self, DEAD_INSTANCES_REMOVED, LIVE_INSTANCES_LISTED, NoDelay, Registry, RegistryRole,
+    instances, servers,
 };
 
 const EVICTION_AFTER_LEASE: InvariantInfo = safety(
@@ -39,6 +40,8 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<EurekaNode>>> {
 }
 
 impl Registry for Process {
+    type Delay = NoDelay;
+
     /// At worst all servers start empty, a dead instance is registered at that time, and a count of
     /// the instances has just been missed.
     fn bounds(

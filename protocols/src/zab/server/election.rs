@@ -68,7 +68,7 @@ impl Server {
     }
 
     /// The time after which a server that looks for a leader repeats its vote.
-    pub(in crate::zab) fn patience(&self) -> Option<Duration> {
+    pub(crate) fn patience(&self) -> Option<Duration> {
         matches!(self.role, Role::Looking).then_some(self.election.patience)
     }
 

@@ -1,12 +1,15 @@
 //! The invariants of the registry. Those of the servers are checked in `zab`.
 
+mod slow_election;
+
 use std::collections::BTreeSet;
 
 use sim_engine::{
-    DiskSpec, Invariant, InvariantInfo, Link, Look, Moment, NodeId, NodeList, Protocol, Reads,
-    Recovery, Violation,
+    DiskSpec, Duration, Invariant, InvariantInfo, Link, Look, Moment, NodeId, NodeList, Protocol,
+    Reads, Recovery, Violation,
 };
 
+use self::slow_election::SlowElection;
 use super::config::ZookeeperRegistryConfig;
 use super::facts::Fact;
 use super::server::Process;
@@ -16,7 +19,7 @@ use crate::hosted::lost_majority;
 use crate::kit::time_bounds::{Delays, Replies, Timeout};
 use crate::kit::{
     OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered,
-    boxed, safety,
+    boxed, conditional, safety,
 };
 use crate::registry::{
     self, DEAD_INSTANCES_REMOVED, LIVE_INSTANCES_LISTED, Registry, RegistryRole, SERVER,
@@ -42,8 +45,8 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<RegistryNode>>> {
         boxed::<_, RegistrationHasZnode>(),
         registry::live_instances_listed(),
         registry::dead_instances_removed(),
-        boxed::<_, RequestsAnswered<RegistryNode>>(),
-        boxed::<_, OperationsSucceed<RegistryNode>>(),
+        conditional::<_, SlowElection>(boxed::<_, RequestsAnswered<RegistryNode>>()),
+        conditional::<_, SlowElection>(boxed::<_, OperationsSucceed<RegistryNode>>()),
     ]
 }
 
@@ -92,7 +95,19 @@ impl Invariant<RegistryNode> for RegistrationHasZnode {
     }
 }
 
+/// The time in which the ZooKeeper servers recover from a short outage.
+fn zookeeper_time(
+    config: &ZookeeperRegistryConfig,
+    node_list: &NodeList<RegistryRole>,
+    link: &Link,
+    disk: DiskSpec,
+) -> Result<Duration, &'static str> {
+    Zab::recovery_time(&config.zookeeper(), &converted(node_list, in_zookeeper), link, disk)
+}
+
 impl Registry for Process {
+    type Delay = SlowElection;
+
     /// ZooKeeper recovers, and its leader grants each old session a whole timeout.
     fn bounds(
         config: &ZookeeperRegistryConfig,
@@ -103,8 +118,7 @@ impl Registry for Process {
         if link.loss > 0 {
             return Err("a lost segment can block a connection for any time");
         }
-        let ensemble = converted(node_list, in_zookeeper);
-        let zookeeper = Zab::recovery_time(&config.zookeeper(), &ensemble, link, disk)?;
+        let zookeeper = zookeeper_time(config, node_list, link, disk)?;
         let round_trip = Delays::of(link, disk).round_trip();
         let reason = "an operation can take longer than a client waits";
         let lookup = Timeout::new("a lookup", round_trip, config.client_give_up, reason);
