@@ -52,7 +52,7 @@ pub(super) const CLAIMS: &[Claim] = &[
     }),
     claim("This happens {count} times, last at {last}.", REPEATED, repetitions),
     claim("{} happens {count} times from here on, last at {last}.", REPEATED, repetitions),
-    claim("This follows a wait for timeout {time}.", &["fact"], last_timer),
+    claim("The timeout comes from timeout {time}.", &["fact"], last_timer),
     // Raft, ZAB and Dynamo.
     claim("{} granted no vote for {time}, so it starts an", &["election-timeout"], without_contact),
     claim(
@@ -100,7 +100,7 @@ pub(super) const CLAIMS: &[Claim] = &[
     }),
     // Redis Cluster.
     claim("{} has waited {time} for a reply from {} and marks it PFAIL", &["pfail"], without_pong),
-    claim("This follows a wait for cluster-node-timeout {time}.", &["pfail"], without_pong),
+    claim("The timeout comes from cluster-node-timeout {time}.", &["pfail"], without_pong),
     claim("{count} of {} masters suspect {}: {} marks it FAIL", &["fail"], |event, _| {
         Some(exactly(suspecting_masters(event)))
     }),
@@ -118,12 +118,12 @@ pub(super) const CLAIMS: &[Claim] = &[
         Some(exactly(u64::from(event.leads()) + others))
     }),
     // Atomic commit.
-    claim("This follows a wait for vote_timeout {time}.", &["fact"], last_timer),
+    claim("The timeout comes from vote_timeout {time}.", &["fact"], last_timer),
     claim("{} in doubt about {} for {time} and requests", &["in-doubt"], |event, _| {
         Some(exactly(event.at() - event.previous("prepared")?.at()))
     }),
-    claim("{} no message about {} for {time} and takes over", &["took-over"], |event, _| {
-        Some(silence(event, |sent| sent.node() == "co"))
+    claim("{} has waited {time} for the next step of {} and takes", &["took-over"], |event, _| {
+        Some(silence(event, |sent| sent.text("kind") == "PreCommit"))
     }),
     // Primary-backup.
     claim("{} acknowledges {} with {count} of {} copies", &["acknowledged"], |event, _| {
