@@ -457,10 +457,10 @@ test("a switch names the violation that replaces another one", async () => {
   assert.match(await comparison(), /decides alone after its yes” is now violated.* no longer violated/);
 });
 
-test("a client that only has to learn of a restart can write", async () => {
+test("a client can write at once after its coordinator has restarted", async () => {
   const restart = "if=crash+34007503+co&if=restart+2010000001+co";
   await openSystem("two-phase-commit", `${restart}&past=4010000000&time=4010000000`);
-  await page.waitForSelector("#service :text('c1 can write at its second attempt')");
+  await page.waitForSelector("#service :text-is('✓ c1 can write')");
 });
 
 test("a setting keeps the moves and the time, unless the nodes change", async () => {
