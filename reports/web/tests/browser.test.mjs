@@ -265,10 +265,12 @@ await phone.tap("#steps :last-child");
   }
   await phone.waitForFunction((scrolled) => player.views[0].stage.scrollLeft < scrolled, scrolled);
   assert.equal((await where())[0], time);
-  await phone.reload();
-  await phone.waitForSelector("#sentence");
-  await phone.touchscreen.tap(60, y);
-  await phone.waitForFunction((time) => 0 < player.time && player.time !== time, time);
+
+  // A swipe can leave the figure gliding, and a tap would then only stop it. So use a new page.
+  const still = await openOnPhone(context);
+  const before = await still.evaluate(() => player.time);
+  await still.touchscreen.tap(60, (await still.locator(".stage").boundingBox()).y + 12);
+  await still.waitForFunction((before) => 0 < player.time && player.time !== before, before);
 });
 
 test("on a phone, one row of buttons precedes the picture", async (context) => {
