@@ -38,6 +38,7 @@ pub mod raft;
 pub mod redis;
 pub mod registry;
 pub mod sharding;
+mod slow_election;
 mod term;
 mod values_row;
 pub mod vrrp;

@@ -37,10 +37,13 @@ impl Server {
         if let Process::Controller(controller) = &self.0 { Some(controller) } else { None }
     }
 
+    pub(super) fn zookeeper_server(&self) -> Option<&ZabNode> {
+        if let Process::Zookeeper(server) = &self.0 { Some(&server.node) } else { None }
+    }
+
     /// The tree of a ZooKeeper server that serves clients.
     pub(super) fn tree(&self) -> Option<&Tree> {
-        let Process::Zookeeper(zookeeper) = &self.0 else { return None };
-        zookeeper.node.server()?.served_tree()
+        self.zookeeper_server()?.server()?.served_tree()
     }
 }
 

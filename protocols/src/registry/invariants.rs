@@ -145,15 +145,18 @@ impl<R: Registry> Lists<R> {
         let usually_due = recovery.window.since + wait.unwrap_or_else(|| reply_limit(recovery));
 
         let due = usually_due + self.delay.length(recovery);
-        let mut lookups = recovery.history.operations.iter();
-        if due == usually_due || lookups.any(|record| record.invoked_at >= due) {
+        let lookups = recovery.history.operations.iter();
+        let mut late_lookups = lookups.filter(|record| record.invoked_at >= due);
+        if due == usually_due || late_lookups.clone().any(|record| found(record).is_some()) {
             return self.check_since(due, recovery);
         }
 
-        // All lookups came too early. If one was wrong, the recovery must go on until a later one
-        // shows whether that was only the delay.
+        // All answers came too early. If one was wrong, the recovery must go on until a later one
+        // shows whether that was only the delay. Lookups that fail may never show that.
+        let has_failed = late_lookups.any(|record| record.ended.is_some());
+        let excuse = if has_failed { Excuse::NoBound } else { Excuse::Time };
         self.check_since(usually_due, recovery).inspect_err(|_| {
-            recovery.excuse(Excuse::Time("the servers have recovered late".to_owned()));
+            recovery.excuse(excuse("the servers have recovered late".to_owned()));
         })
     }
 

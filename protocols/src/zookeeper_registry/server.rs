@@ -79,7 +79,7 @@ impl Instance {
 }
 
 impl Process {
-    pub(super) fn zookeeper(&self) -> Option<&ZabNode> {
+    pub(super) fn zookeeper_server(&self) -> Option<&ZabNode> {
         if let Kind::Server(server) = &self.0 { Some(&server.node) } else { None }
     }
 }
@@ -134,14 +134,14 @@ impl Service for Process {
     }
 
     fn standing(&self) -> Standing {
-        self.zookeeper().map_or(INSTANCE_STANDING, Node::standing)
+        self.zookeeper_server().map_or(INSTANCE_STANDING, Node::standing)
     }
 
     fn view(&self) -> NodeView {
-        self.zookeeper().map(Node::view).unwrap_or_default()
+        self.zookeeper_server().map(Node::view).unwrap_or_default()
     }
 
     fn meanings(&self) -> Vec<Meaning> {
-        self.zookeeper().map(Node::meanings).unwrap_or_default()
+        self.zookeeper_server().map(Node::meanings).unwrap_or_default()
     }
 }

@@ -14,7 +14,8 @@ use crate::kit::time_bounds::{Delays, Replies, Timeout};
 use crate::kit::{
     RecoveringService, RecoveryInvariant, left_behind, node_fault, of_kind, to_u64, unsettled,
 };
-use crate::zab::Zab;
+use crate::slow_election::HostsZookeeper;
+use crate::zab::{Zab, ZabNode};
 
 /// Those of a takeover by a master, of a split, and of an assignment with both updates of meta.
 const ROUND_TRIPS_OF_PROCEDURE: u64 = 10;
@@ -108,5 +109,16 @@ impl RecoveryInvariant<HbaseNode> for RegionsOpen {
             }
         }
         Ok(1)
+    }
+}
+
+impl HostsZookeeper for Server {
+    fn zookeeper(&self) -> Option<&ZabNode> {
+        self.zookeeper_server()
+    }
+
+    fn usual_wait(recovery: &Recovery<'_, HbaseNode>) -> Option<Duration> {
+        let (link, disk) = (recovery.usual_link(), recovery.usual_disk());
+        Some(replies(recovery.config(), recovery.node_list(), link, disk).ok()?.wait)
     }
 }

@@ -14,6 +14,7 @@ use crate::kit::{
     OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered, boxed,
     each_recovery, liveness, safety,
 };
+use crate::slow_election::after_election;
 
 const ONE_WRITER_PER_REGION: InvariantInfo = safety(
     "one-writer-per-region",
@@ -51,8 +52,8 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<HbaseNode>>> {
         boxed::<_, writers::OneWriterPerRegion>(),
         boxed::<_, puts::AcknowledgedPutsSurvive>(),
         boxed::<_, puts::ReadsAreCurrent>(),
-        each_recovery::<_, liveness::RegionsOpen>(),
-        boxed::<_, RequestsAnswered<HbaseNode>>(),
-        boxed::<_, OperationsSucceed<HbaseNode>>(),
+        after_election(each_recovery::<_, liveness::RegionsOpen>()),
+        after_election(boxed::<_, RequestsAnswered<HbaseNode>>()),
+        after_election(boxed::<_, OperationsSucceed<HbaseNode>>()),
     ]
 }

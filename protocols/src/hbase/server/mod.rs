@@ -38,6 +38,10 @@ enum Kind {
 }
 
 impl Server {
+    pub(super) fn zookeeper_server(&self) -> Option<&ZabNode> {
+        if let Kind::Zookeeper(server) = &self.0 { Some(&server.node) } else { None }
+    }
+
     pub(super) fn region_server(&self) -> Option<&RegionServer> {
         let Kind::Daemon(daemon) = &self.0 else { return None };
         if let Process::RegionServer(server) = &daemon.process { Some(server) } else { None }

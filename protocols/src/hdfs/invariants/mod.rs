@@ -22,7 +22,8 @@ use crate::kit::{
     LINEARIZABILITY, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RecoveringService,
     RequestsAnswered, boxed, left_behind, node_fault, of_kind, safety, unsettled,
 };
-use crate::zab::Zab;
+use crate::slow_election::{HostsZookeeper, after_election};
+use crate::zab::{Zab, ZabNode};
 
 const ONE_WRITER_PER_EPOCH: InvariantInfo = safety(
     "one-writer-per-epoch",
@@ -64,8 +65,8 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<HdfsNode>>> {
         boxed::<_, edits::AcknowledgedEditsSurvive>(),
         boxed::<_, segments::RecoveryMatchesSegment>(),
         boxed::<_, reads::Linearizability>(),
-        boxed::<_, RequestsAnswered<HdfsNode>>(),
-        boxed::<_, OperationsSucceed<HdfsNode>>(),
+        after_election(boxed::<_, RequestsAnswered<HdfsNode>>()),
+        after_election(boxed::<_, OperationsSucceed<HdfsNode>>()),
     ]
 }
 
@@ -147,5 +148,16 @@ impl RecoveringService for Server {
                 .or_else(|| unsettled(recovery, "a reply", replies.wait)),
             Err(reason) => Some(reason.to_owned()),
         }
+    }
+}
+
+impl HostsZookeeper for Server {
+    fn zookeeper(&self) -> Option<&ZabNode> {
+        self.zookeeper_server()
+    }
+
+    fn usual_wait(recovery: &Recovery<'_, HdfsNode>) -> Option<Duration> {
+        let (link, disk) = (recovery.usual_link(), recovery.usual_disk());
+        Some(replies(recovery.config(), recovery.node_list(), link, disk).ok()?.wait)
     }
 }

@@ -42,6 +42,10 @@ impl Server {
         if let Kind::Machine(machine) = &self.0 { machine.name_node() } else { None }
     }
 
+    pub(super) fn zookeeper_server(&self) -> Option<&ZabNode> {
+        if let Kind::Zookeeper(server) = &self.0 { Some(&server.node) } else { None }
+    }
+
     /// True if a command has killed the NameNode or made it hang.
     pub(super) fn needs_administrator(&self) -> bool {
         matches!(&self.0, Kind::Machine(machine) if machine.needs_administrator())

@@ -1,7 +1,9 @@
 //! Progress after faults. It requires that every node recovers, unless a script has left it down
 //! for good. Then a majority of the quorum and enough in-sync replicas must remain.
 
-use sim_engine::{DiskSpec, InvariantInfo, Link, NodeId, NodeList, Phase, Protocol, Violation};
+use sim_engine::{
+    DiskSpec, Duration, InvariantInfo, Link, NodeId, NodeList, Phase, Protocol, Violation,
+};
 
 use super::{Recovery, broker};
 use crate::embedded::converted;
@@ -15,7 +17,8 @@ use crate::kit::{
     remaining, servers, to_u64, too_many_lost,
 };
 use crate::raft::{Raft, RaftConfig};
-use crate::zab::Zab;
+use crate::slow_election::HostsZookeeper;
+use crate::zab::{Zab, ZabNode};
 
 pub(super) const CATCH_UP: InvariantInfo = liveness(
     "replicas-catch-up",
@@ -176,4 +179,15 @@ fn defect(recovery: &Recovery<'_>, topic: &Topic, partition: Partition) -> Optio
     let late = replicas.iter().find(|id| !state.isr.contains(id) || !follows(id))?;
     let name = recovery.node_list().name(*late);
     Some(format!("{name} is not in sync with the leader of {partition}"))
+}
+
+impl HostsZookeeper for Server {
+    fn zookeeper(&self) -> Option<&ZabNode> {
+        self.zookeeper_server()
+    }
+
+    fn usual_wait(recovery: &Recovery<'_>) -> Option<Duration> {
+        let (link, disk) = (recovery.usual_link(), recovery.usual_disk());
+        Some(replies(recovery.config(), recovery.node_list(), link, disk).ok()?.wait)
+    }
 }

@@ -21,6 +21,7 @@ use crate::kit::{
     FactInvariant, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RequestsAnswered,
     boxed, each_fact, each_recovery,
 };
+use crate::slow_election::after_election;
 
 type Look<'a> = sim_engine::Look<'a, KafkaNode>;
 type Delivery<'a> = sim_engine::Delivery<'a, KafkaNode>;
@@ -50,9 +51,9 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<KafkaNode>>> {
         boxed::<_, duplicates::NoDuplicates>(),
         boxed::<_, reads::ReadsMatchLog>(),
         boxed::<_, watermark::HighWatermarkAdvances>(),
-        each_recovery::<_, liveness::CatchUp>(),
-        boxed::<_, RequestsAnswered<KafkaNode>>(),
-        boxed::<_, OperationsSucceed<KafkaNode>>(),
+        after_election(each_recovery::<_, liveness::CatchUp>()),
+        after_election(boxed::<_, RequestsAnswered<KafkaNode>>()),
+        after_election(boxed::<_, OperationsSucceed<KafkaNode>>()),
     ]
 }
 

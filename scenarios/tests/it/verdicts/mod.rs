@@ -19,6 +19,7 @@ mod plain;
 mod real_servers;
 mod redis;
 mod servers;
+mod slow_election;
 mod stores;
 mod success;
 mod times;

@@ -225,24 +225,3 @@ fn a_story_tells_that_a_server_takes_no_command() {
     let steps = json!([command("5s", "n1", "create /a")]);
     assert_result(&folder(&scenario(&json!({}), &steps)), "s.json", 1, "n1 ignores `create /a`");
 }
-
-/// The exit code of a stored scenario, with these further options.
-fn code_of_regression(name: &str, options: &str) -> i32 {
-    let path = format!("{}/tests/testdata/regressions/{name}.json", env!("CARGO_MANIFEST_DIR"));
-    let folder = Folder::new(name);
-    folder.file("s.json", &std::fs::read_to_string(path).unwrap());
-    folder.texts(format!("s.json --no-files {options}").trim_end()).0
-}
-
-#[test]
-fn a_slow_election_gives_a_registry_more_time() {
-    assert_eq!(code_of_regression("registry-zookeeper-late-leader", ""), 0);
-    assert_eq!(code_of_regression("registry-zookeeper-votes-starve", ""), 0);
-}
-
-#[test]
-fn a_slow_election_hides_no_bug_of_a_registry() {
-    let name = "registry-zookeeper-late-leader";
-    assert_eq!(code_of_regression(name, "--mutant no-lookup-after-expiry"), 1);
-    assert_eq!(code_of_regression(name, "--mutant no-register-after-expiry"), 1);
-}

@@ -1,7 +1,5 @@
 //! The invariants of the registry. Those of the servers are checked in `zab`.
 
-mod slow_election;
-
 use std::collections::BTreeSet;
 
 use sim_engine::{
@@ -9,7 +7,6 @@ use sim_engine::{
     Reads, Recovery, Violation,
 };
 
-use self::slow_election::SlowElection;
 use super::config::ZookeeperRegistryConfig;
 use super::facts::Fact;
 use super::server::Process;
@@ -19,12 +16,13 @@ use crate::hosted::lost_majority;
 use crate::kit::time_bounds::{Delays, Replies, Timeout};
 use crate::kit::{
     OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered,
-    boxed, conditional, safety,
+    boxed, safety,
 };
 use crate::registry::{
-    self, DEAD_INSTANCES_REMOVED, LIVE_INSTANCES_LISTED, Registry, RegistryRole, SERVER,
+    self, DEAD_INSTANCES_REMOVED, Delay, LIVE_INSTANCES_LISTED, Registry, RegistryRole, SERVER,
 };
-use crate::zab::{self, Zab};
+use crate::slow_election::{HostsZookeeper, SlowElection, after_election};
+use crate::zab::{self, Zab, ZabNode};
 
 const REGISTRATION_HAS_ZNODE: InvariantInfo = safety(
     "registration-has-znode",
@@ -45,8 +43,8 @@ pub(super) fn all() -> Vec<Box<dyn Invariant<RegistryNode>>> {
         boxed::<_, RegistrationHasZnode>(),
         registry::live_instances_listed(),
         registry::dead_instances_removed(),
-        conditional::<_, SlowElection>(boxed::<_, RequestsAnswered<RegistryNode>>()),
-        conditional::<_, SlowElection>(boxed::<_, OperationsSucceed<RegistryNode>>()),
+        after_election(boxed::<_, RequestsAnswered<RegistryNode>>()),
+        after_election(boxed::<_, OperationsSucceed<RegistryNode>>()),
     ]
 }
 
@@ -95,16 +93,6 @@ impl Invariant<RegistryNode> for RegistrationHasZnode {
     }
 }
 
-/// The time in which the ZooKeeper servers recover from a short outage.
-fn zookeeper_time(
-    config: &ZookeeperRegistryConfig,
-    node_list: &NodeList<RegistryRole>,
-    link: &Link,
-    disk: DiskSpec,
-) -> Result<Duration, &'static str> {
-    Zab::recovery_time(&config.zookeeper(), &converted(node_list, in_zookeeper), link, disk)
-}
-
 impl Registry for Process {
     type Delay = SlowElection;
 
@@ -118,7 +106,8 @@ impl Registry for Process {
         if link.loss > 0 {
             return Err("a lost segment can block a connection for any time");
         }
-        let zookeeper = zookeeper_time(config, node_list, link, disk)?;
+        let ensemble = converted(node_list, in_zookeeper);
+        let zookeeper = Zab::recovery_time(&config.zookeeper(), &ensemble, link, disk)?;
         let round_trip = Delays::of(link, disk).round_trip();
         let reason = "an operation can take longer than a client waits";
         let lookup = Timeout::new("a lookup", round_trip, config.client_give_up, reason);
@@ -138,5 +127,22 @@ impl Registry for Process {
 impl RecoveringService for Process {
     fn suspension(recovery: &Recovery<'_, RegistryNode>) -> Option<String> {
         registry::suspension::<Self>(recovery)
+    }
+}
+
+impl HostsZookeeper for Process {
+    fn zookeeper(&self) -> Option<&ZabNode> {
+        self.zookeeper_server()
+    }
+
+    fn usual_wait(recovery: &Recovery<'_, RegistryNode>) -> Option<Duration> {
+        let (link, disk) = (recovery.usual_link(), recovery.usual_disk());
+        Some(Self::bounds(recovery.config(), recovery.node_list(), link, disk).ok()?.wait)
+    }
+}
+
+impl Delay<RegistryNode> for SlowElection {
+    fn length(&self, recovery: &Recovery<'_, RegistryNode>) -> Duration {
+        self.delay(recovery)
     }
 }
