@@ -38,7 +38,7 @@ pub(crate) fn after_election<S: HostsZookeeper>(
 /// Watches the elections of the ZooKeeper servers.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SlowElection {
-    /// When a server was last seen in an election with an unusually long interval.
+    /// When any server was last seen in an election with an unusually long interval.
     slow_at: Instant,
     /// The server that has last begun to lead, while it does.
     leader: Option<NodeId>,
@@ -90,7 +90,7 @@ impl<S: HostsZookeeper> Precondition<ServiceNode<S>> for SlowElection {
 
         if has_leader(recovery) {
             let need = delay + S::usual_wait(recovery)?;
-            return too_slow("the next vote", need, reply_limit(recovery)).map(Excuse::Time);
+            return too_slow("a recovery", need, reply_limit(recovery)).map(Excuse::Time);
         }
 
         let why = "after a long outage, ZooKeeper's servers repeat their votes only rarely";

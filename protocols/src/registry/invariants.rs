@@ -153,10 +153,12 @@ impl<R: Registry> Lists<R> {
 
         // All answers came too early. If one was wrong, the recovery must go on until a later one
         // shows whether that was only the delay. Lookups that fail may never show that.
-        let has_failed = late_lookups.any(|record| record.ended.is_some());
-        let excuse = if has_failed { Excuse::NoBound } else { Excuse::Time };
-        self.check_since(usually_due, recovery).inspect_err(|_| {
-            recovery.excuse(excuse("the servers have recovered late".to_owned()));
+        let late_lookup_failed = late_lookups.any(|record| record.ended.is_some());
+        let awaiting_lookup = if late_lookup_failed { Excuse::NoBound } else { Excuse::Time };
+        self.check_since(usually_due, recovery).inspect_err(|failure| {
+            let why = "the servers have recovered late".to_owned();
+            let of_delay = self.delay.excuse(failure, recovery);
+            recovery.excuse(of_delay.unwrap_or(awaiting_lookup(why)));
         })
     }
 

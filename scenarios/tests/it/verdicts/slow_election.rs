@@ -2,6 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
+use serde_json::{Value, json};
+
 use crate::support::folder::{Folder, assert_result};
 
 /// A stored scenario in which ZooKeeper needs more than 6 minutes to elect a leader.
@@ -44,6 +46,18 @@ fn clients_get_their_usual_time_after_the_election() {
 #[test]
 fn an_election_that_outlasts_the_wait_leaves_the_run_undecided() {
     assert_result(&starved_with_limit("90s"), "s.json", 3, "repeat their votes");
+}
+
+#[test]
+fn an_epilogue_says_that_the_election_has_outlasted_it() {
+    let mut scenario: Value = serde_json::from_str(&regression(STARVED)).unwrap();
+    scenario["steps"].as_array_mut().unwrap().retain(|step| step["do"].get("recover").is_none());
+    scenario["duration"] = json!("140s");
+    scenario["operations"] =
+        json!([{"at": "139s", "client": "c1", "operation": {"read": {"key": "app"}}}]);
+    scenario["epilogue"] = json!({"duration": "90s"});
+
+    assert_result(&folder(&scenario.to_string()), "s.json", 0, "an unchecked recovery");
 }
 
 #[test]
