@@ -37,7 +37,7 @@ const LAYERS: [(&str, &str); 5] = [
 
 /// The files that protocols share, and the protocols that others import.
 const SHARED: &str = "kit invariant_table compiled command_text values_row term embedded raft zab \
-                      gossip hosted znodes registry redis primary_backup compat";
+                      gossip hosted znodes slow_election registry redis primary_backup compat";
 
 /// The layers of `protocols`. A folder that no other one imports needs no entry: it comes last.
 fn layers_of_protocols() -> String {
