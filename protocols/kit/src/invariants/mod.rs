@@ -28,7 +28,7 @@ pub use progress::{
 };
 pub use recovery::{
     REQUESTS_ANSWERED, RecoveringService, Recovers, RecoveryWatch, RequestsAnswered,
-    connection_fault, impairment, node_fault, reply_limit, with_clients,
+    connection_fault, impairment, node_fault, partial_connection, reply_limit, with_clients,
 };
 pub use regular::{REGULARITY, RegularHistory};
 pub use replicated::{

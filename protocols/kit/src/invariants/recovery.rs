@@ -8,7 +8,9 @@ use sim_engine::{
     OperationRecord, Phase, Reads, Recovery, Violation, Window,
 };
 
-use super::lasting::{impaired_client, lasting_link_fault, lasting_state, stuck_client};
+use super::lasting::{
+    impaired_client, lasting_link_fault, lasting_state, left_behind, stuck_client,
+};
 use super::requirements::{Shortfall, Surroundings};
 
 use crate::service::{Service, ServiceNode};
@@ -209,6 +211,26 @@ pub fn with_clients<N: Node>(recovery: &Recovery<'_, N>, servers: &[NodeId]) -> 
 pub fn impairment<N: Node>(recovery: &Recovery<'_, N>, servers: &[NodeId]) -> Option<String> {
     node_fault(recovery, servers)
         .or_else(|| connection_fault(recovery, &with_clients(recovery, servers)))
+}
+
+/// Returns a reason for suspension if one of the `others` has a fault but is still heard by the
+/// `recovered` servers or their clients. Such a server can stay the leader although some nodes
+/// can't reach it, or keep deposing the leader that the others choose.
+pub fn partial_connection<N: Node>(
+    recovery: &Recovery<'_, N>,
+    recovered: &[NodeId],
+    others: &[NodeId],
+) -> Option<String> {
+    let core = with_clients(recovery, recovered);
+    let is_whole = |id: NodeId| {
+        recovery.is_well(id) && core.iter().all(|member| recovery.are_connected(id, *member))
+    };
+    let is_silent = |id: NodeId| core.iter().all(|member| recovery.is_silent_for(id, *member));
+    let partial = *others.iter().find(|id| !is_whole(**id) && !is_silent(**id))?;
+
+    let name = recovery.node_list().name(partial);
+    left_behind(recovery, [partial], "servers")
+        .or_else(|| Some(format!("{name} is only partially connected")))
 }
 
 /// Returns the first of these nodes that has a fault.

@@ -19,7 +19,7 @@ use crate::kit::time_bounds::{Delays, Replies, Timeout};
 use crate::kit::{
     Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, OPERATIONS_SUCCEED,
     OperationsSucceed, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered, Role, boxed,
-    each_fact, impairment, left_behind, remaining, servers, to_u64,
+    each_fact, impairment, left_behind, partial_connection, servers, to_u64,
 };
 use crate::quorum_primary::server::Server;
 
@@ -126,7 +126,8 @@ pub(super) fn replies(config: &PrimaryConfig, nodes: &NodeList<Role>, delays: De
     Replies::new(vec![heartbeat, operation], wait)
 }
 
-/// Progress requires a connected majority, and replies that are faster than the timeouts.
+/// Progress requires a connected majority, no other server that is only partially connected, and
+/// replies that are faster than the timeouts.
 impl RecoveringService for Server {
     fn suspension(recovery: &Recovery<'_, PrimaryNode>) -> Option<String> {
         let (core, others): (Vec<NodeId>, Vec<NodeId>) =
@@ -136,10 +137,8 @@ impl RecoveringService for Server {
             return left_behind(recovery, servers(recovery.node_list()), "servers").or(Some(why));
         }
         let replies = replies(recovery.config(), recovery.node_list(), Delays::usual(recovery));
-        // A server that is heard but can't hear keeps deposing the primary that the others choose.
-        let partly_connected = remaining(recovery, others);
         impairment(recovery, &core)
-            .or_else(|| left_behind(recovery, partly_connected, "servers"))
+            .or_else(|| partial_connection(recovery, &core, &others))
             .or_else(|| replies.suspension(recovery))
     }
 }

@@ -4,7 +4,9 @@
 use sim_engine::{Duration, NodeId, Phase};
 
 use super::timing::Timing;
-use crate::kit::{RecoveringService, impairment, left_behind, reply_limit, too_slow, with_clients};
+use crate::kit::{
+    RecoveringService, impairment, left_behind, partial_connection, reply_limit, too_slow,
+};
 use crate::raft::RaftNode;
 use crate::raft::config::Profile;
 use crate::raft::server::Server;
@@ -203,16 +205,5 @@ fn disturbance(recovery: &Recovery<'_>, voters: &[NodeId]) -> Option<String> {
         return left_behind(recovery, voters.iter().copied(), "servers")
             .or_else(|| Some(format!("only {n} of {of} servers recovered, not a majority")));
     }
-    if let Some(why) = impairment(recovery, &core) {
-        return Some(why);
-    }
-    let core = with_clients(recovery, &core);
-    let is_impaired = |one: NodeId, two: NodeId| !recovery.are_connected(one, two);
-    let is_whole =
-        |id: NodeId| recovery.is_well(id) && core.iter().all(|member| !is_impaired(id, *member));
-    let is_silent = |id: NodeId| core.iter().all(|member| recovery.is_silent_for(id, *member));
-    let partial = others.iter().find(|id| !is_whole(**id) && !is_silent(**id))?;
-    let name = recovery.node_list().name(*partial);
-    left_behind(recovery, [*partial], "servers")
-        .or_else(|| Some(format!("{name} is only partially connected")))
+    impairment(recovery, &core).or_else(|| partial_connection(recovery, &core, &others))
 }

@@ -9,8 +9,8 @@ use super::backoff::Backoff;
 use super::followers::Followers;
 use super::timing::establishment;
 use crate::kit::{
-    RecoveringService, RecoveryWatch, impairment, left_behind, liveness, reply_limit, too_slow,
-    with_clients,
+    RecoveringService, RecoveryWatch, impairment, left_behind, liveness, partial_connection,
+    reply_limit, too_slow,
 };
 use crate::zab::ZabNode;
 use crate::zab::facts::Fact;
@@ -41,17 +41,10 @@ impl RecoveringService for Server {
         if config.initial_counter > Zxid::COUNTER_MAX - SHORT_EPOCH {
             return Some("the counter of the zxid can run out at any time".to_owned());
         }
-        if let Some(why) = impairment(recovery, &core) {
-            return Some(why);
-        }
-        let core = with_clients(recovery, &core);
-        let is_whole = |id: NodeId| {
-            recovery.is_well(id) && core.iter().all(|member| recovery.are_connected(id, *member))
-        };
-        let is_silent = |id: NodeId| core.iter().all(|member| recovery.is_silent_for(id, *member));
-        if let Some(id) = others.iter().find(|id| !is_whole(**id) && !is_silent(**id)) {
-            return left_behind(recovery, [*id], "servers")
-                .or_else(|| Some(format!("{} is only partially connected", node_list.name(*id))));
+        let disturbance =
+            impairment(recovery, &core).or_else(|| partial_connection(recovery, &core, &others));
+        if disturbance.is_some() {
+            return disturbance;
         }
         let link = recovery.usual_link();
         let need = match establishment(config, node_list, link, recovery.usual_disk()) {

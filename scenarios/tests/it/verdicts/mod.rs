@@ -15,6 +15,7 @@ mod lasting_partition;
 mod leases;
 mod limits;
 mod outages;
+mod partial_connection;
 mod plain;
 mod real_servers;
 mod redis;
