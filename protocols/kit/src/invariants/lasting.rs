@@ -68,12 +68,16 @@ pub fn lost_contact<N: Node>(
 }
 
 /// Returns a reason for suspension if a client gives up each operation before it would try another
-/// server, and its own is lost for good.
+/// server, and it will never hear from its own again.
 pub(super) fn stuck_client<S: Service>(recovery: &Recovery<'_, ServiceNode<S>>) -> Option<String> {
     let node_list = recovery.node_list();
     node_list.ids().find_map(|id| {
         let ServiceNode::Client(client) = recovery.memory(id)? else { return None };
-        let server = client.only_addressee().filter(|server| recovery.is_lost(*server))?;
+        let is_gone = |server: &NodeId| {
+            recovery.is_lost(*server)
+                || recovery.is_epilogue() && recovery.is_silent_for(*server, id)
+        };
+        let server = client.only_addressee().filter(is_gone)?;
 
         let [client, server] = [id, server].map(|node| node_list.name(node));
         Some(format!(

@@ -4,8 +4,8 @@ use std::fmt::Debug;
 use std::marker::PhantomData;
 
 use sim_engine::{
-    Duration, Ended, Ending, Instant, Invariant, InvariantInfo, InvariantKind, Look, Node, NodeId,
-    OperationRecord, Phase, Reads, Recovery, Violation, Window,
+    Duration, Ended, Ending, Excuse, Instant, Invariant, InvariantInfo, InvariantKind, Look, Node,
+    NodeId, OperationRecord, Phase, Reads, Recovery, Violation, Window,
 };
 
 use super::lasting::{
@@ -29,6 +29,12 @@ pub trait Recovers: Node {
 
     /// Returns the reason why progress is not guaranteed, if there is one.
     fn suspension(recovery: &Recovery<'_, Self>) -> Option<String>;
+
+    /// Returns a fault that can delay progress for any length of time. Unlike a suspension, it lets
+    /// a system that recovers pass. One that doesn't is [unrecovered](Excuse::NoBound).
+    fn hindrance(_recovery: &Recovery<'_, Self>) -> Option<String> {
+        None
+    }
 
     /// Returns the time after the faults from which on operations succeed.
     fn settling_time(recovery: &Recovery<'_, Self>) -> Duration {
@@ -59,6 +65,11 @@ pub trait RecoveringService: Service {
     /// See [`Recovers::suspension`].
     fn suspension(recovery: &Recovery<'_, ServiceNode<Self>>) -> Option<String>;
 
+    /// See [`Recovers::hindrance`].
+    fn hindrance(_recovery: &Recovery<'_, ServiceNode<Self>>) -> Option<String> {
+        None
+    }
+
     /// See [`Recovers::settling_time`].
     fn settling_time(recovery: &Recovery<'_, ServiceNode<Self>>) -> Duration {
         reply_limit(recovery)
@@ -85,6 +96,10 @@ impl<S: RecoveringService> Recovers for ServiceNode<S> {
         S::suspension(recovery).or_else(|| stuck_client(recovery))
     }
 
+    fn hindrance(recovery: &Recovery<'_, Self>) -> Option<String> {
+        <S as RecoveringService>::hindrance(recovery)
+    }
+
     fn settling_time(recovery: &Recovery<'_, Self>) -> Duration {
         S::settling_time(recovery)
     }
@@ -102,6 +117,8 @@ pub struct RecoveryWatch {
     suspension: Option<String>,
     /// A reason that only the state at the end has. It can pass if the recovery goes on.
     suspension_at_end: Option<String>,
+    /// The first [hindrance](Recovers::hindrance) of the recovery, even if it has ended since.
+    hindrance: Option<String>,
     shortfall: Shortfall,
     members: Vec<NodeId>,
 }
@@ -111,16 +128,25 @@ impl RecoveryWatch {
     pub fn is_due<N: Recovers>(&mut self, recovery: &Recovery<'_, N>) -> bool {
         if recovery.phase == Phase::Begins {
             self.members = N::members(recovery);
+            self.hindrance = None;
         }
+        self.hindrance = self.hindrance.take().or_else(|| N::hindrance(recovery));
+
         let has_changed = N::members(recovery) != self.members;
         let change = || "the configuration changed during the recovery".to_owned();
-        self.judges(recovery, &|it| N::suspension(it).or_else(|| has_changed.then(change)))
+        let is_due =
+            self.judges(recovery, &|it| N::suspension(it).or_else(|| has_changed.then(change)));
+
+        if is_due && let Some(why) = &self.hindrance {
+            recovery.excuse(Excuse::NoBound(why.clone()));
+        }
+        is_due
     }
 
     /// Returns `true` at the end of a recovery, unless a fault has remained in it. `unmet` returns
     /// why progress is not guaranteed, and is also called with other time limits and networks. If
     /// its reason depends on those, the recovery is judged, and a failure has an
-    /// [`Excuse`](sim_engine::Excuse).
+    /// [`Excuse`].
     pub fn judges<N: Node>(
         &mut self,
         recovery: &Recovery<'_, N>,
@@ -213,23 +239,24 @@ pub fn impairment<N: Node>(recovery: &Recovery<'_, N>, servers: &[NodeId]) -> Op
         .or_else(|| connection_fault(recovery, &with_clients(recovery, servers)))
 }
 
-/// Returns a reason for suspension if one of the `others` has a fault but is still heard by the
-/// `recovered` servers or their clients. Such a server can stay the leader although some nodes
+/// Names the first of the `others` that has a fault, in itself or in a link, but is still heard by
+/// the `recovered` servers or their clients. Such a server can stay the leader although some nodes
 /// can't reach it, or keep deposing the leader that the others choose.
 pub fn partial_connection<N: Node>(
     recovery: &Recovery<'_, N>,
     recovered: &[NodeId],
     others: &[NodeId],
 ) -> Option<String> {
-    let core = with_clients(recovery, recovered);
+    let peers = with_clients(recovery, recovered);
     let is_whole = |id: NodeId| {
-        recovery.is_well(id) && core.iter().all(|member| recovery.are_connected(id, *member))
+        recovery.is_well(id) && peers.iter().all(|peer| recovery.are_connected(id, *peer))
     };
-    let is_silent = |id: NodeId| core.iter().all(|member| recovery.is_silent_for(id, *member));
+    let is_silent = |id: NodeId| peers.iter().all(|peer| recovery.is_silent_for(id, *peer));
     let partial = *others.iter().find(|id| !is_whole(**id) && !is_silent(**id))?;
 
     let name = recovery.node_list().name(partial);
     left_behind(recovery, [partial], "servers")
+        .or_else(|| node_fault(recovery, &[partial]))
         .or_else(|| Some(format!("{name} is only partially connected")))
 }
 

@@ -126,19 +126,26 @@ pub(super) fn replies(config: &PrimaryConfig, nodes: &NodeList<Role>, delays: De
     Replies::new(vec![heartbeat, operation], wait)
 }
 
-/// Progress requires a connected majority, no other server that is only partially connected, and
-/// replies that are faster than the timeouts.
+/// Splits the servers into those that have to recover and the others.
+fn core_and_others(recovery: &Recovery<'_, PrimaryNode>) -> (Vec<NodeId>, Vec<NodeId>) {
+    servers(recovery.node_list()).partition(|id| recovery.window.core.contains(id))
+}
+
+/// Progress requires a connected majority, and replies that are faster than the timeouts. Another
+/// server that is only partially connected can still prevent it.
 impl RecoveringService for Server {
     fn suspension(recovery: &Recovery<'_, PrimaryNode>) -> Option<String> {
-        let (core, others): (Vec<NodeId>, Vec<NodeId>) =
-            servers(recovery.node_list()).partition(|id| recovery.window.core.contains(id));
+        let (core, others) = core_and_others(recovery);
         if core.len() <= others.len() {
             let why = format!("only {} servers recovered, not a majority", core.len());
             return left_behind(recovery, servers(recovery.node_list()), "servers").or(Some(why));
         }
         let replies = replies(recovery.config(), recovery.node_list(), Delays::usual(recovery));
-        impairment(recovery, &core)
-            .or_else(|| partial_connection(recovery, &core, &others))
-            .or_else(|| replies.suspension(recovery))
+        impairment(recovery, &core).or_else(|| replies.suspension(recovery))
+    }
+
+    fn hindrance(recovery: &Recovery<'_, PrimaryNode>) -> Option<String> {
+        let (core, others) = core_and_others(recovery);
+        partial_connection(recovery, &core, &others)
     }
 }

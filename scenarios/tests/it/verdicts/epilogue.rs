@@ -146,6 +146,21 @@ fn a_client_that_cannot_leave_a_lost_server_is_not_blamed() {
 }
 
 #[test]
+fn a_server_that_nobody_hears_only_excuses_a_client_that_cannot_leave_it() {
+    let mut file = script("quorum-primary", &json!({ "cut": { "from": "n1" } }));
+    let reasons = |file: &Value| -> Vec<String> {
+        let runs = (0..20).map(|seed| run_file(file, seed, Recording::Nothing));
+        runs.inspect(|run| assert_eq!(run.unmet, [""; 0]))
+            .filter_map(|run| why_unchecked(&run).map(str::to_owned))
+            .collect()
+    };
+    assert_eq!(reasons(&file), [""; 0]);
+
+    file["config"] = json!({ "client_retry": "500ms", "client_give_up": "500ms" });
+    assert!(reasons(&file).iter().any(|why| why.contains("never leaves n1")));
+}
+
+#[test]
 fn a_crashed_client_of_redis_cluster_is_not_taken_for_a_master() {
     let run = run_file(&script("redis-cluster", &json!({ "crash": "c1" })), 0, Recording::Nothing);
     assert_eq!(run.unmet, [""; 0]);

@@ -1,4 +1,4 @@
-//! A recovery isn't judged while a server outside it can still disturb the others.
+//! A system isn't blamed if a server outside the recovery can still disturb the others.
 
 use serde_json::{Value, json};
 
@@ -6,7 +6,7 @@ use crate::support::folder::{Folder, assert_result};
 
 const PROTOCOLS: [&str; 3] = ["quorum-primary", "raft", "zab"];
 
-/// Four of five servers recover, and the fault goes on at n1.
+/// Four of five servers recover, so the fault only remains at n1.
 fn folder(protocol: &str, fault: &Value) -> Folder {
     let recover = json!({"recover": {"node": ["n2", "n3", "n4", "n5"], "within": "6s"}});
     let scenario = json!({
@@ -23,16 +23,40 @@ fn folder(protocol: &str, fault: &Value) -> Folder {
 }
 
 #[test]
-fn a_partially_connected_server_leaves_the_recovery_undecided() {
-    let faults =
-        [json!({"cut": {"to": "n1"}}), json!({"burst-loss": {"burst": 47, "rate": "30%"}})];
+fn raft_and_zab_do_not_judge_a_recovery_with_a_partially_connected_server() {
+    let faults = [
+        (json!({"cut": {"to": "n1"}}), "n1 is only partially connected"),
+        (json!({"loss": {"from": "n1", "rate": "30%"}}), "n1 is only partially connected"),
+        (json!({"pause": "n1"}), "n1 is impaired"),
+    ];
 
-    for protocol in PROTOCOLS {
-        for fault in &faults {
-            let reason = "n1 is only partially connected";
+    for protocol in ["raft", "zab"] {
+        for (fault, reason) in &faults {
             assert_result(&folder(protocol, fault), "test s.json --seeds 40", 3, reason);
         }
     }
+}
+
+#[test]
+fn quorum_primary_passes_if_it_recovers_despite_a_faulty_server() {
+    let servers = ["n2", "n3", "n4", "n5"];
+    let faults = [
+        json!({"pause": "n1"}),
+        json!({"duplicate": {"from": "n1", "rate": "10%"}}),
+        json!({"loss": {"from": "n1", "rate": "100%"}}),
+        json!({"cut": {"from": "n1", "to": servers, "both": true}}),
+    ];
+
+    for fault in &faults {
+        assert_result(&folder("quorum-primary", fault), "test s.json --seeds 40", 0, "1 passed");
+    }
+}
+
+#[test]
+fn quorum_primary_is_not_blamed_for_a_primary_that_its_client_cannot_reach() {
+    let folder = folder("quorum-primary", &json!({"cut": {"from": "client", "to": "n1"}}));
+
+    assert_result(&folder, "sweep s.json --seeds 40", 3, "n1 is only partially connected");
 }
 
 #[test]
