@@ -8,13 +8,18 @@ const PROTOCOLS: [&str; 3] = ["quorum-primary", "raft", "zab"];
 
 /// Four of five servers recover, so the fault only remains at n1.
 fn folder(protocol: &str, fault: &Value) -> Folder {
+    folder_with_step(protocol, &json!({"at": "2s", "do": fault}))
+}
+
+/// The recovery begins at 2 s and has 6 s, and the step injects the fault.
+fn folder_with_step(protocol: &str, step: &Value) -> Folder {
     let recover = json!({"recover": {"node": ["n2", "n3", "n4", "n5"], "within": "6s"}});
     let scenario = json!({
         "protocol": protocol,
         "nodes": 5,
         "duration": "9s",
         "workload": [{"clients": "client", "every": "100ms", "keys": ["x"], "mix": {"write": 1}}],
-        "steps": [{"at": "2s", "do": fault}, {"at": "2s", "do": recover}]
+        "steps": [step, {"at": "2s", "do": recover}]
     });
 
     let folder = Folder::new("verdicts-partial-connection");
@@ -60,6 +65,18 @@ fn quorum_primary_is_not_blamed_for_a_primary_that_its_client_cannot_reach() {
 }
 
 #[test]
+fn quorum_primary_gets_more_time_after_a_partial_connection_that_ends_late() {
+    let step =
+        json!({"at": "2s", "lasts": "5900ms", "do": {"cut": {"from": "client", "to": "n1"}}});
+    let folder = folder_with_step("quorum-primary", &step);
+
+    assert_result(&folder, "sweep s.json --seeds 40", 0, "recovered late");
+
+    let with_bug = "sweep s.json --seeds 40 --mutant write-to-majority-only";
+    assert_result(&folder, with_bug, 3, "40 of 40 seeds did not recover");
+}
+
+#[test]
 fn the_others_must_recover_without_a_server_that_they_cannot_hear() {
     let faults = [json!({"cut": {"from": "n1"}}), json!({"crash": {"node": "n1"}})];
 
@@ -76,4 +93,22 @@ fn a_silent_server_hides_no_bug() {
     let words = "sweep s.json --seeds 40 --mutant write-to-majority-only";
 
     assert_result(&folder, words, 1, "servers-rejoin");
+}
+
+#[test]
+fn a_silent_server_hides_no_bug_in_an_epilogue() {
+    let scenario = json!({
+        "protocol": "quorum-primary",
+        "nodes": 5,
+        "duration": "3s",
+        "workload": [{"clients": "client", "every": "100ms", "keys": ["x"], "mix": {"write": 1}}],
+        "steps": [{"at": "1s", "do": {"cut": {"from": "n1"}}}]
+    });
+    let folder = Folder::new("verdicts-silent-epilogue");
+    folder.file("s.json", &scenario.to_string());
+
+    assert_result(&folder, "sweep s.json --seeds 40", 0, "7 invariants");
+
+    let with_bug = "sweep s.json --seeds 40 --mutant write-to-majority-only";
+    assert_result(&folder, with_bug, 1, "`servers-rejoin` was violated in 40 of 40 seeds");
 }
