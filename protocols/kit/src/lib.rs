@@ -50,9 +50,9 @@ pub use invariants::{
     RecoveryInvariant, RecoveryWatch, RegularHistory, Replicated, ReplicatedService,
     RequestsAnswered, StateMachineSafety, boxed, bug, client_history, conditional,
     connection_fault, copyable, copyable_fact, copyable_recovery, each_fact, each_recovery,
-    impairment, lasting_loss, left_behind, liveness, lost_contact, node_fault, partial_connection,
-    remaining, reply_limit, round_trip, safety, slow_operations, too_many_lost, too_slow,
-    unsettled, with_clients,
+    impairment, lasting_loss, left_behind, liveness, lost_contact, node_fault, outside_disturbance,
+    partial_connection, remaining, reply_limit, round_trip, safety, slow_operations, too_many_lost,
+    too_slow, unsettled, with_clients,
 };
 pub use lease::LeaseTerm;
 pub use log::{Entry, Log, LogStart};

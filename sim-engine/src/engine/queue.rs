@@ -265,6 +265,21 @@ impl Queue {
         self.near.sort_unstable_by(|a, b| b.cmp(a));
     }
 
+    /// The indexes of the mail that arrives after `limit`, in no particular order.
+    pub(crate) fn mail_after(&self, limit: Instant) -> impl Iterator<Item = u32> {
+        let listed = self.near.iter().chain(&self.rest).copied();
+        let overflowed = self.overflow.iter().map(|Reverse(key)| *key);
+        let is_mail =
+            |key: &u128| low(*key) >> INDEX_BITS & ((1 << KIND_BITS) - 1) == Kind::Mail.number();
+
+        listed
+            .chain(overflowed)
+            .chain(self.page.entries())
+            .filter(move |key| time(*key) > limit.nanos())
+            .filter(is_mail)
+            .filter_map(|key| u32::try_from(low(key) & ((1 << INDEX_BITS) - 1)).ok())
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.near.is_empty()
             && self.overflow.is_empty()
@@ -319,6 +334,18 @@ impl Page {
         }
         *near_end = self.end;
         false
+    }
+
+    /// The keys of all buckets that have not been reached.
+    fn entries(&self) -> impl Iterator<Item = u128> {
+        let key_at = |index: u32| self.keys.get(to_usize(index));
+        let bucket = move |newest: &u32| {
+            std::iter::successors(key_at(*newest), move |key| key_at(key.previous))
+        };
+        self.newest
+            .iter()
+            .flat_map(bucket)
+            .map(|key| u128::from(key.high) << 64 | u128::from(key.low))
     }
 
     fn is_empty(&self) -> bool {
@@ -416,6 +443,14 @@ mod tests {
                 }
             }
             assert_eq!(queue.is_empty(), heap.is_empty());
+
+            let limit = now + 500;
+            let later = heap.iter().filter(|Reverse((time, _))| *time > limit);
+            let mut expected: Vec<u32> = later.map(|Reverse((_, index))| *index).collect();
+            let mut found: Vec<u32> = queue.mail_after(Instant::from_nanos(limit)).collect();
+            expected.sort_unstable();
+            found.sort_unstable();
+            assert_eq!(found, expected);
         }
     }
 

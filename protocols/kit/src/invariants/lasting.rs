@@ -67,21 +67,23 @@ pub fn lost_contact<N: Node>(
     })
 }
 
-/// Returns a reason for suspension if a client gives up each operation before it would try another
-/// server, and it will never hear from its own again.
+/// Names a client that gives up each operation before it would try another server, although its own
+/// server can't reply to it.
 pub(super) fn stuck_client<S: Service>(recovery: &Recovery<'_, ServiceNode<S>>) -> Option<String> {
     let node_list = recovery.node_list();
     node_list.ids().find_map(|id| {
         let ServiceNode::Client(client) = recovery.memory(id)? else { return None };
-        let is_gone = |server: &NodeId| {
+        let cannot_reply = |server: &NodeId| {
             recovery.is_lost(*server)
-                || recovery.is_epilogue() && recovery.is_silent_for(*server, id)
+                || recovery.machine(*server).is_paused()
+                || recovery.is_silent_for(*server, id)
+                || recovery.is_silent_for(id, *server)
         };
-        let server = client.only_addressee().filter(is_gone)?;
+        let server = client.only_addressee().filter(cannot_reply)?;
 
         let [client, server] = [id, server].map(|node| node_list.name(node));
         Some(format!(
-            "{client} never leaves {server}, which is out of service, because `client_retry` \
+            "{client} never leaves {server}, which can't reply to it, because `client_retry` \
              isn't shorter than `client_give_up`"
         ))
     })

@@ -4,6 +4,7 @@ mod conditional;
 mod copyable;
 mod facts;
 mod forward;
+mod hindrance;
 mod info;
 mod lasting;
 mod linearizable;
@@ -19,6 +20,7 @@ mod survivors;
 pub use conditional::{Precondition, conditional};
 pub use copyable::copyable;
 pub use facts::{Checked, FactInvariant, copyable_fact, each_fact};
+pub use hindrance::{outside_disturbance, partial_connection};
 pub use info::{boxed, bug, liveness, safety};
 pub use lasting::{lasting_loss, left_behind, lost_contact, remaining, too_many_lost};
 pub use linearizable::{LINEARIZABILITY, LinearizableHistory, client_history};
@@ -28,7 +30,7 @@ pub use progress::{
 };
 pub use recovery::{
     REQUESTS_ANSWERED, RecoveringService, Recovers, RecoveryWatch, RequestsAnswered,
-    connection_fault, impairment, node_fault, partial_connection, reply_limit, with_clients,
+    connection_fault, impairment, node_fault, reply_limit, with_clients,
 };
 pub use regular::{REGULARITY, RegularHistory};
 pub use replicated::{

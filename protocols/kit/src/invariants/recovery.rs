@@ -4,13 +4,12 @@ use std::fmt::Debug;
 use std::marker::PhantomData;
 
 use sim_engine::{
-    Duration, Ended, Ending, Excuse, Instant, Invariant, InvariantInfo, InvariantKind, Look, Node,
-    NodeId, OperationRecord, Phase, Reads, Recovery, Violation, Window,
+    Duration, Ended, Ending, Instant, Invariant, InvariantInfo, InvariantKind, Look, Node, NodeId,
+    OperationRecord, Phase, Reads, Recovery, Violation, Window,
 };
 
-use super::lasting::{
-    impaired_client, lasting_link_fault, lasting_state, left_behind, stuck_client,
-};
+use super::hindrance::Hindrance;
+use super::lasting::{impaired_client, lasting_link_fault, lasting_state, stuck_client};
 use super::requirements::{Shortfall, Surroundings};
 
 use crate::service::{Service, ServiceNode};
@@ -31,7 +30,12 @@ pub trait Recovers: Node {
     fn suspension(recovery: &Recovery<'_, Self>) -> Option<String>;
 
     /// Returns a fault that can delay progress for any length of time. Unlike a suspension, it lets
-    /// a system that recovers pass. One that doesn't is [unrecovered](Excuse::NoBound).
+    /// a system that recovers pass. One that doesn't is unrecovered while the fault remains, and
+    /// gets more time once it has ended.
+    ///
+    /// Only [`RecoveryWatch::is_due`] applies it, which [`RequestsAnswered`] and
+    /// [`OperationsSucceed`](crate::OperationsSucceed) use. A check with requirements of its own has
+    /// to pass it to [`RecoveryWatch::judges_despite`].
     fn hindrance(_recovery: &Recovery<'_, Self>) -> Option<String> {
         None
     }
@@ -93,11 +97,13 @@ impl<S: RecoveringService> Recovers for ServiceNode<S> {
     }
 
     fn suspension(recovery: &Recovery<'_, Self>) -> Option<String> {
-        S::suspension(recovery).or_else(|| stuck_client(recovery))
+        // In an epilogue no fault ends, so more time can't help such a client.
+        let stuck_for_good = || recovery.is_epilogue().then(|| stuck_client(recovery))?;
+        S::suspension(recovery).or_else(stuck_for_good)
     }
 
     fn hindrance(recovery: &Recovery<'_, Self>) -> Option<String> {
-        <S as RecoveringService>::hindrance(recovery)
+        stuck_client(recovery).or_else(|| <S as RecoveringService>::hindrance(recovery))
     }
 
     fn settling_time(recovery: &Recovery<'_, Self>) -> Duration {
@@ -117,8 +123,7 @@ pub struct RecoveryWatch {
     suspension: Option<String>,
     /// A reason that only the state at the end has. It can pass if the recovery goes on.
     suspension_at_end: Option<String>,
-    /// The first [hindrance](Recovers::hindrance) of the recovery, even if it has ended since.
-    hindrance: Option<String>,
+    hindrance: Hindrance,
     shortfall: Shortfall,
     members: Vec<NodeId>,
 }
@@ -128,17 +133,33 @@ impl RecoveryWatch {
     pub fn is_due<N: Recovers>(&mut self, recovery: &Recovery<'_, N>) -> bool {
         if recovery.phase == Phase::Begins {
             self.members = N::members(recovery);
-            self.hindrance = None;
         }
-        self.hindrance = self.hindrance.take().or_else(|| N::hindrance(recovery));
 
         let has_changed = N::members(recovery) != self.members;
         let change = || "the configuration changed during the recovery".to_owned();
-        let is_due =
-            self.judges(recovery, &|it| N::suspension(it).or_else(|| has_changed.then(change)));
+        let unmet = |it: &Recovery<'_, N>| N::suspension(it).or_else(|| has_changed.then(change));
+        self.judges_despite(recovery, &unmet, N::hindrance(recovery))
+    }
 
-        if is_due && let Some(why) = &self.hindrance {
-            recovery.excuse(Excuse::NoBound(why.clone()));
+    /// [`judges`](Self::judges), with an excuse for a failure that a
+    /// [`hindrance`](Recovers::hindrance) of this or an earlier check can have caused.
+    pub fn judges_despite<N: Node>(
+        &mut self,
+        recovery: &Recovery<'_, N>,
+        unmet: &dyn Fn(&Recovery<'_, N>) -> Option<String>,
+        hindrance: Option<String>,
+    ) -> bool {
+        if recovery.phase == Phase::Begins {
+            self.hindrance = Hindrance::new(recovery.window);
+        }
+        let is_due = self.judges(recovery, unmet);
+        if self.suspension.is_some() {
+            return false;
+        }
+
+        self.hindrance.note(recovery.at, hindrance, self.shortfall.worst_case_end());
+        if is_due && let Some(excuse) = self.hindrance.excuse(recovery.at) {
+            recovery.excuse(excuse);
         }
         is_due
     }
@@ -146,7 +167,7 @@ impl RecoveryWatch {
     /// Returns `true` at the end of a recovery, unless a fault has remained in it. `unmet` returns
     /// why progress is not guaranteed, and is also called with other time limits and networks. If
     /// its reason depends on those, the recovery is judged, and a failure has an
-    /// [`Excuse`].
+    /// [`Excuse`](sim_engine::Excuse).
     pub fn judges<N: Node>(
         &mut self,
         recovery: &Recovery<'_, N>,
@@ -239,27 +260,6 @@ pub fn impairment<N: Node>(recovery: &Recovery<'_, N>, servers: &[NodeId]) -> Op
         .or_else(|| connection_fault(recovery, &with_clients(recovery, servers)))
 }
 
-/// Names the first of the `others` that has a fault, in itself or in a link, but is still heard by
-/// the `recovered` servers or their clients. Such a server can stay the leader although some nodes
-/// can't reach it, or keep deposing the leader that the others choose.
-pub fn partial_connection<N: Node>(
-    recovery: &Recovery<'_, N>,
-    recovered: &[NodeId],
-    others: &[NodeId],
-) -> Option<String> {
-    let peers = with_clients(recovery, recovered);
-    let is_whole = |id: NodeId| {
-        recovery.is_well(id) && peers.iter().all(|peer| recovery.are_connected(id, *peer))
-    };
-    let is_silent = |id: NodeId| peers.iter().all(|peer| recovery.is_silent_for(id, *peer));
-    let partial = *others.iter().find(|id| !is_whole(**id) && !is_silent(**id))?;
-
-    let name = recovery.node_list().name(partial);
-    left_behind(recovery, [partial], "servers")
-        .or_else(|| node_fault(recovery, &[partial]))
-        .or_else(|| Some(format!("{name} is only partially connected")))
-}
-
 /// Returns the first of these nodes that has a fault.
 pub fn node_fault<N: Node>(recovery: &Recovery<'_, N>, nodes: &[NodeId]) -> Option<String> {
     let id = *nodes.iter().find(|id| !recovery.is_well(**id))?;
@@ -335,7 +335,10 @@ impl<N: Recovers> Invariant<N> for RequestsAnswered<N> {
             return Ok(());
         }
         self.exercised += check_waits(recovery)?;
-        if self.watch.shortfall(recovery.at).is_some() { check_any_reply(recovery) } else { Ok(()) }
+
+        let is_hindered = self.watch.hindrance.excuse(recovery.at).is_some();
+        let has_excuse = is_hindered || self.watch.shortfall(recovery.at).is_some();
+        if has_excuse { check_any_reply(recovery) } else { Ok(()) }
     }
 
     fn suspension_reason(&self) -> Option<&str> {

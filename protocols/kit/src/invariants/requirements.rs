@@ -69,6 +69,11 @@ impl Shortfall {
         self.no_bound.as_deref().or(worst_case.map(|(_, reason)| reason.as_str()))
     }
 
+    /// The time by which the worst case has ended, if that is after the time limit.
+    pub(super) fn worst_case_end(&self) -> Option<Instant> {
+        self.worst_case.as_ref().map(|(end, _)| *end)
+    }
+
     /// The excuse for a failure at this time.
     pub(super) fn excuse(&self, now: Instant) -> Option<Excuse> {
         match &self.worst_case {

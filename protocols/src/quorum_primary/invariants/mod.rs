@@ -19,7 +19,7 @@ use crate::kit::time_bounds::{Delays, Replies, Timeout};
 use crate::kit::{
     Checked, FactInvariant, LINEARIZABILITY, LinearizableHistory, OPERATIONS_SUCCEED,
     OperationsSucceed, REQUESTS_ANSWERED, RecoveringService, RequestsAnswered, Role, boxed,
-    each_fact, impairment, left_behind, partial_connection, servers, to_u64,
+    each_fact, impairment, left_behind, outside_disturbance, servers, to_u64,
 };
 use crate::quorum_primary::server::Server;
 
@@ -146,6 +146,6 @@ impl RecoveringService for Server {
 
     fn hindrance(recovery: &Recovery<'_, PrimaryNode>) -> Option<String> {
         let (core, others) = core_and_others(recovery);
-        partial_connection(recovery, &core, &others)
+        outside_disturbance(recovery, &core, &others)
     }
 }

@@ -5,7 +5,8 @@ use sim_engine::{Duration, NodeId, Phase};
 
 use super::timing::Timing;
 use crate::kit::{
-    RecoveringService, impairment, left_behind, partial_connection, reply_limit, too_slow,
+    RecoveringService, impairment, left_behind, outside_disturbance, partial_connection,
+    reply_limit, too_slow,
 };
 use crate::raft::RaftNode;
 use crate::raft::config::Profile;
@@ -60,6 +61,13 @@ impl RecoveringService for Server {
             .or_else(|| Some(Timing::of(recovery).obstacle_to_clients()?.why))
             .or_else(|| lagging_majority(recovery))
             .or_else(|| too_slow("a reply", Timing::of(recovery).search(), reply_limit(recovery)))
+    }
+
+    fn hindrance(recovery: &Recovery<'_>) -> Option<String> {
+        let voters = latest_members(recovery)?.voters();
+        let (core, others): (Vec<NodeId>, Vec<NodeId>) =
+            voters.iter().partition(|id| recovery.window.core.contains(id));
+        outside_disturbance(recovery, &core, &others)
     }
 }
 

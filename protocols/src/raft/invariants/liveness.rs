@@ -82,7 +82,7 @@ impl Invariant<RaftNode> for ElectionLiveness {
         }
         let is_followed = |id| self.allegiances.is_followed(recovery.memory(id));
         self.has_leader |= recovery.node_list().ids().any(is_followed);
-        if !self.watch.judges(recovery, &no_election) {
+        if !self.watch.judges_despite(recovery, &no_election, Server::hindrance(recovery)) {
             return Ok(());
         }
         self.exercised += 1;
@@ -275,7 +275,7 @@ impl Invariant<RaftNode> for FollowersCatchUp {
         let change = || "the configuration changed during the recovery".to_owned();
         let suspension =
             |it: &Recovery<'_>| unstable_leader(it).or_else(|| has_changed.then(change));
-        if !self.watch.judges(recovery, &suspension) {
+        if !self.watch.judges_despite(recovery, &suspension, Server::hindrance(recovery)) {
             return Ok(());
         }
         self.exercised += 1;

@@ -9,8 +9,8 @@ use super::backoff::Backoff;
 use super::followers::Followers;
 use super::timing::establishment;
 use crate::kit::{
-    RecoveringService, RecoveryWatch, impairment, left_behind, liveness, partial_connection,
-    reply_limit, too_slow,
+    RecoveringService, RecoveryWatch, impairment, left_behind, liveness, outside_disturbance,
+    partial_connection, reply_limit, too_slow,
 };
 use crate::zab::ZabNode;
 use crate::zab::facts::Fact;
@@ -52,6 +52,13 @@ impl RecoveringService for Server {
             Err(why) => return Some(why.to_owned()),
         };
         too_slow("a recovery", need, recovery.window.length())
+    }
+
+    fn hindrance(recovery: &Recovery<'_, ZabNode>) -> Option<String> {
+        let ensemble = Ensemble::of(recovery.node_list());
+        let (core, others): (Vec<NodeId>, Vec<NodeId>) =
+            ensemble.servers().partition(|id| recovery.window.core.contains(id));
+        outside_disturbance(recovery, &core, &others)
     }
 }
 

@@ -141,7 +141,13 @@ fn a_client_that_cannot_leave_a_lost_server_is_not_blamed() {
 
         let run = run_file(&file, 0, Recording::Nothing);
         assert_eq!(run.unmet, [""; 0], "{protocol}");
-        assert!(why_unchecked(&run).unwrap().contains("n2, which is out of service"), "{protocol}");
+
+        let reason = if protocol == "elasticsearch" {
+            "n2, which can't reply to it"
+        } else {
+            "n2, which is out of service"
+        };
+        assert!(why_unchecked(&run).unwrap().contains(reason), "{protocol}");
     }
 }
 

@@ -13,18 +13,34 @@ fn folder(protocol: &str, fault: &Value) -> Folder {
 
 /// The recovery begins at 2 s and has 6 s, and the step injects the fault.
 fn folder_with_step(protocol: &str, step: &Value) -> Folder {
-    let recover = json!({"recover": {"node": ["n2", "n3", "n4", "n5"], "within": "6s"}});
-    let scenario = json!({
+    folder_of(&scenario(protocol, &json!([step, {"at": "2s", "do": recover_without_n1()}])))
+}
+
+fn recover_without_n1() -> Value {
+    json!({"recover": {"node": ["n2", "n3", "n4", "n5"], "within": "6s"}})
+}
+
+/// Five servers, and a client that keeps writing.
+fn scenario(protocol: &str, steps: &Value) -> Value {
+    json!({
         "protocol": protocol,
         "nodes": 5,
         "duration": "9s",
         "workload": [{"clients": "client", "every": "100ms", "keys": ["x"], "mix": {"write": 1}}],
-        "steps": [step, {"at": "2s", "do": recover}]
-    });
+        "steps": steps
+    })
+}
 
+fn folder_of(scenario: &Value) -> Folder {
     let folder = Folder::new("verdicts-partial-connection");
     folder.file("s.json", &scenario.to_string());
     folder
+}
+
+/// Some seeds may have no verdict. `remark` shows that the fault had its effect.
+fn assert_nothing_violated(scenario: &Value, remark: &str) {
+    let (code, out, _) = folder_of(scenario).texts("sweep s.json --seeds 100");
+    assert!([0, 3].contains(&code) && out.contains(remark), "{out}");
 }
 
 #[test]
@@ -73,7 +89,88 @@ fn quorum_primary_gets_more_time_after_a_partial_connection_that_ends_late() {
     assert_result(&folder, "sweep s.json --seeds 40", 0, "recovered late");
 
     let with_bug = "sweep s.json --seeds 40 --mutant write-to-majority-only";
-    assert_result(&folder, with_bug, 3, "40 of 40 seeds did not recover");
+    assert_result(&folder, with_bug, 1, "`servers-rejoin` was violated in 40 of 40 seeds");
+}
+
+#[test]
+fn a_paused_server_hides_no_bug() {
+    let steps = [
+        json!({"at": "2s", "do": {"pause": "n1"}}),
+        json!({"at": "2s", "lasts": "500ms", "do": {"pause": "n1"}}),
+        json!({"at": "2s", "lasts": "5990ms", "do": {"pause": "n1"}}),
+        json!({"at": "7990ms", "lasts": "1ms", "do": {"pause": "n1"}}),
+    ];
+
+    for step in &steps {
+        let folder = folder_with_step("quorum-primary", step);
+        assert_result(&folder, "sweep s.json --seeds 40", 0, "7 invariants");
+
+        let with_bug = "sweep s.json --seeds 40 --mutant write-to-majority-only";
+        assert_result(&folder, with_bug, 1, "`servers-rejoin` was violated in 40 of 40 seeds");
+    }
+}
+
+/// Only n2 hears n1, and neither is part of the recovery. n1 raises n2's term again and again, and
+/// n2 passes it on.
+#[test]
+fn nobody_is_blamed_for_a_server_that_disturbs_through_another() {
+    let core = ["n3", "n4", "n5"];
+    let steps = json!([
+        {"at": "2s", "do": {"cut": {"from": "n1", "to": ["n3", "n4", "n5", "client"], "both": true}}},
+        {"at": "2s", "do": {"cut": {"from": "n2", "to": "n1"}}},
+        {"at": "2s", "do": {"recover": {"node": core, "within": "6s"}}}
+    ]);
+
+    for (protocol, config) in
+        [("quorum-primary", json!({})), ("raft", json!({"pre_vote": false, "check_quorum": false}))]
+    {
+        let mut scenario = scenario(protocol, &steps);
+        scenario["config"] = config;
+        scenario["network"] = json!({"delay": "30ms"});
+
+        assert_nothing_violated(&scenario, "recovered late");
+    }
+}
+
+#[test]
+fn nobody_is_blamed_for_delayed_messages_of_a_crashed_server() {
+    let steps = json!([
+        {"at": "1s", "do": {"cut": {"to": "n1"}}},
+        {"at": "1s", "do": {"delay": {"from": "n1", "takes": "8s"}}},
+        {"at": "9s", "do": {"crash": "n1"}},
+        {"at": "9s", "do": recover_without_n1()}
+    ]);
+    let mut scenario = scenario("quorum-primary", &steps);
+    scenario["duration"] = json!("16s");
+    scenario["config"] = json!({"client_retry": "300ms", "takeover_timeout": "100ms"});
+    scenario["network"] = json!({"delay": "15ms"});
+
+    assert_nothing_violated(&scenario, "recovered late");
+}
+
+#[test]
+fn a_single_write_without_a_reply_is_no_recovery() {
+    let steps = json!([
+        {"at": "2s", "do": {"cut": {"from": "client", "to": "n1"}}},
+        {"at": "2s", "do": recover_without_n1()},
+        {"at": "3s", "do": {"write": {"key": "x", "value": 1}}}
+    ]);
+    let mut scenario = scenario("quorum-primary", &steps);
+    scenario["workload"] = json!([]);
+
+    assert_result(&folder_of(&scenario), "s.json --seed 5", 3, "n1 is only partially connected");
+}
+
+#[test]
+fn nobody_is_blamed_for_a_client_that_cannot_leave_a_faulty_server() {
+    for fault in [json!({"crash": "n1"}), json!({"pause": "n1"}), json!({"cut": {"from": "n1"}})] {
+        let steps = json!([{"at": "2s", "do": fault}, {"at": "2s", "do": recover_without_n1()}]);
+        let mut scenario = scenario("quorum-primary", &steps);
+        scenario["config"] = json!({"client_retry": "500ms", "client_give_up": "500ms"});
+
+        let reason = "c1 never leaves n1, which can't reply to it";
+        assert_result(&folder_of(&scenario), "sweep s.json --seeds 40", 3, reason);
+    }
 }
 
 #[test]
@@ -97,15 +194,8 @@ fn a_silent_server_hides_no_bug() {
 
 #[test]
 fn a_silent_server_hides_no_bug_in_an_epilogue() {
-    let scenario = json!({
-        "protocol": "quorum-primary",
-        "nodes": 5,
-        "duration": "3s",
-        "workload": [{"clients": "client", "every": "100ms", "keys": ["x"], "mix": {"write": 1}}],
-        "steps": [{"at": "1s", "do": {"cut": {"from": "n1"}}}]
-    });
-    let folder = Folder::new("verdicts-silent-epilogue");
-    folder.file("s.json", &scenario.to_string());
+    let steps = json!([{"at": "1s", "do": {"cut": {"from": "n1"}}}]);
+    let folder = folder_of(&scenario("quorum-primary", &steps));
 
     assert_result(&folder, "sweep s.json --seeds 40", 0, "7 invariants");
 

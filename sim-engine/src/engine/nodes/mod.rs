@@ -119,6 +119,7 @@ impl<N: Node> FaultState<N> {
             time_of_day: clock.wall(now),
             monotonic: clock.monotonic(now),
             drift_ppm: clock.drift_ppm(),
+            is_paused: self.is_paused(),
             last_stalled: self
                 .processor
                 .is_impaired()

@@ -157,6 +157,19 @@ impl<N: Node> Simulation<N> {
         self.check_recovery(Phase::Changed);
     }
 
+    /// The nodes outside the core with a message in flight that a fault has delayed, so that it
+    /// arrives later than a message that is sent now.
+    fn late_senders(&self, core: &[NodeId]) -> Vec<NodeId> {
+        if core.len() == self.node_list.len() {
+            return Vec::new();
+        }
+
+        let usual_arrival = self.now + Links::usual_link(&self.network).delay.longest();
+        let late_mail = self.queue.mail_after(usual_arrival);
+        let senders = late_mail.filter_map(|index| Some(self.mail.get(index)?.from));
+        senders.filter(|sender| !core.contains(sender)).collect()
+    }
+
     /// Checks every invariant not yet violated against the recovery.
     #[cold]
     fn check_recovery(&mut self, phase: Phase) {
@@ -178,6 +191,7 @@ impl<N: Node> Simulation<N> {
             links: &self.network,
             link: Links::usual_link(&self.network),
             retransmissions: &retransmissions,
+            late_senders: &self.late_senders(&window.core),
             disk: self.disk_spec,
             nodes: &self.hosts,
             node_list: &self.node_list,

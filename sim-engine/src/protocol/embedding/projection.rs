@@ -283,6 +283,7 @@ impl<P: Projection> Invariant<P::Host> for PerEmbedded<P> {
                 links: recovery.links,
                 link: recovery.link,
                 retransmissions: recovery.retransmissions,
+                late_senders: recovery.late_senders,
                 disk: recovery.disk,
                 nodes: &projected,
                 node_list: &check.node_list,

@@ -13,6 +13,7 @@ pub struct MachineTimes {
     pub monotonic: Instant,
     /// How fast both clocks gain, in parts per million. A timer keeps the rate at which it is set.
     pub drift_ppm: i32,
+    pub(crate) is_paused: bool,
     pub(crate) last_stalled: Option<Instant>,
     pub(crate) waiting_since: Option<Instant>,
     pub(crate) last_clock_fault: Option<Instant>,
@@ -27,12 +28,18 @@ impl MachineTimes {
             time_of_day: now,
             monotonic: now,
             drift_ppm: 0,
+            is_paused: false,
             last_stalled: None,
             waiting_since: None,
             last_clock_fault: None,
             last_disk_fault: None,
             last_disk_error: None,
         }
+    }
+
+    /// Returns `true` if the process is paused, so that it sends nothing.
+    pub const fn is_paused(&self) -> bool {
+        self.is_paused
     }
 
     /// Returns `true` if the process was paused, or the processor slow, at `since` or later.

@@ -100,6 +100,7 @@ pub struct Recovery<'a, N: Node> {
     pub(crate) links: &'a dyn Links,
     pub(crate) link: &'a Link,
     pub(crate) retransmissions: &'a [Retransmission],
+    pub(crate) late_senders: &'a [NodeId],
     pub(crate) disk: DiskSpec,
     pub(crate) nodes: &'a dyn Nodes<N>,
     pub(crate) node_list: &'a NodeList<N::Role>,
@@ -142,6 +143,7 @@ impl<'a, N: Node> Recovery<'a, N> {
             links: self.links,
             link,
             retransmissions: self.retransmissions,
+            late_senders: self.late_senders,
             disk,
             nodes: self.nodes,
             node_list: self.node_list,
@@ -219,6 +221,12 @@ impl<'a, N: Node> Recovery<'a, N> {
     pub fn is_silent_for(&self, from: NodeId, to: NodeId) -> bool {
         let is_lost_to_receiver = self.is_lost(from) && !self.is_lost(to);
         !self.is_up(from) || is_lost_to_receiver || self.links.is_severed(from, to)
+    }
+
+    /// Returns `true` if a node outside the core has sent a message that a fault has delayed, and
+    /// that is still in flight. It can arrive even if the node has crashed since.
+    pub fn has_late_messages(&self, id: NodeId) -> bool {
+        self.late_senders.contains(&id)
     }
 
     /// Returns `true` if a server is gone for good: it is down, paused or cut off from all
