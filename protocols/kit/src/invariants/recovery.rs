@@ -34,8 +34,8 @@ pub trait Recovers: Node {
     /// gets more time once it has ended.
     ///
     /// Only [`RecoveryWatch::is_due`] applies it, which [`RequestsAnswered`] and
-    /// [`OperationsSucceed`](crate::OperationsSucceed) use. A check with requirements of its own has
-    /// to pass it to [`RecoveryWatch::judges_despite`].
+    /// [`OperationsSucceed`](crate::OperationsSucceed) use. A check with requirements of its own
+    /// has to pass it to [`RecoveryWatch::judges_despite`].
     fn hindrance(_recovery: &Recovery<'_, Self>) -> Option<String> {
         None
     }

@@ -115,8 +115,9 @@ fn a_paused_server_hides_no_bug() {
 #[test]
 fn nobody_is_blamed_for_a_server_that_disturbs_through_another() {
     let core = ["n3", "n4", "n5"];
+    let core_and_client = ["n3", "n4", "n5", "client"];
     let steps = json!([
-        {"at": "2s", "do": {"cut": {"from": "n1", "to": ["n3", "n4", "n5", "client"], "both": true}}},
+        {"at": "2s", "do": {"cut": {"from": "n1", "to": core_and_client, "both": true}}},
         {"at": "2s", "do": {"cut": {"from": "n2", "to": "n1"}}},
         {"at": "2s", "do": {"recover": {"node": core, "within": "6s"}}}
     ]);
