@@ -86,6 +86,11 @@ struct Observed {
     elected_despite: Option<Cause>,
     /// The partition epoch in which a leader has proposed it without a broker epoch.
     proposed_unregistered: Option<u64>,
+    /// The highest offset that it has reported in a fetch without a broker epoch.
+    fetched_unregistered: Option<u64>,
+    /// It has lost records up to this offset and has registered again, but a late fetch without a
+    /// broker epoch can still report them.
+    lost_unregistered: Option<u64>,
 }
 
 impl Account {
@@ -145,9 +150,17 @@ impl Account {
         let is_proposed = observed.proposed_unregistered >= Some(self.state.partition_epoch);
         let stays = self.state.isr.contains(&id) && !look.config().eligible_leader_replicas;
         if !is_proposed && !stays {
-            observed.lost_until = None;
+            let still_reported = observed.lost_until.take().min(observed.fetched_unregistered);
+            observed.lost_unregistered = observed.lost_unregistered.max(still_reported);
             self.check_members(look);
         }
+    }
+
+    /// A broker has fetched before its registration. Neither the leader nor the controller can tell
+    /// which incarnation has sent that fetch (`Partition.isBrokerEpochIsrEligible`).
+    pub(super) fn note_unregistered_fetch(&mut self, id: NodeId, offset: u64) {
+        let observed = self.replicas.entry(id).or_default();
+        observed.fetched_unregistered = observed.fetched_unregistered.max(Some(offset));
     }
 
     pub(super) fn note_proposal(&mut self, proposal: &Proposal) {
@@ -156,6 +169,7 @@ impl Account {
             let observed = self.replicas.entry(member.broker).or_default();
             observed.proposed_unregistered =
                 observed.proposed_unregistered.max(Some(proposal.partition_epoch));
+            observed.lost_until = observed.lost_until.max(observed.lost_unregistered.take());
         }
     }
 
@@ -354,6 +368,7 @@ impl Account {
         if is_complete {
             let observed = self.replicas.entry(id).or_default();
             observed.lost_until.take_if(|until| *until <= self.committed);
+            observed.lost_unregistered.take_if(|until| *until <= self.committed);
         } else if is_member && self.excuse(id, log).is_none() {
             self.report(look, id, self.common_prefix(log));
         }

@@ -59,10 +59,14 @@ impl Ledger {
         }
     }
 
-    /// Notes the requests to the controller that can excuse a loss.
+    /// Notes the requests that can excuse a loss.
     fn note_requests(&mut self, look: &Look<'_>) {
         for (_, peer, message) in look.sent() {
             match message.api() {
+                Some(Api::Fetch(fetch)) if fetch.broker_epoch.is_none() => {
+                    let account = &mut self.accounts[fetch.partition.index()];
+                    account.note_unregistered_fetch(look.node, fetch.offset);
+                }
                 Some(Api::AlterPartition(proposal)) => {
                     self.accounts[proposal.partition.index()].note_proposal(proposal);
                 }
