@@ -130,20 +130,42 @@ impl Backoff {
         }
 
         let config = recovery.config();
-        if let Some(silence) = self.silence_after(recovery.window.since, recovery) {
-            return too_slow("the next vote", silence + establishment_time(config), limit);
-        }
+        let since = recovery.window.since;
+        let from_start =
+            self.silence_after(since, recovery).map(|it| it + establishment_time(config));
 
         // A voter keeps no vote that arrives while it still has a leader, and the others do not
         // answer its own if theirs are better. So it waits for their next repetition.
-        let first_election = |id| {
-            let own = self.elections().filter(|election| election.server == id);
-            own.map(|election| election.began).min()
+        let all_look = self.last_start(recovery)?;
+        let giving_up = config.sync_time().max(config.init_time()).max(all_look.since(since));
+        let from_last_start =
+            self.silence_after(all_look, recovery).map(|it| giving_up + it + config.init_time());
+
+        too_slow("the next vote", from_start.max(from_last_start)?, limit)
+    }
+
+    /// When the last voter began an election that can succeed. That's its first one, unless votes
+    /// for the old leader have ended it. Later elections don't count, because a system that keeps
+    /// starting new ones would be excused forever.
+    fn last_start(&self, recovery: &Recovery<'_, ZabNode>) -> Option<Instant> {
+        let start_after = |voter: NodeId, ended: Option<Instant>| {
+            let own = self.elections().filter(|election| election.server == voter);
+            own.map(|election| election.began).filter(|began| Some(*began) >= ended).min()
         };
-        let all_look = recovered_voters(recovery).filter_map(first_election).max()?;
-        let silence = self.silence_after(all_look, recovery)?;
-        let giving_up = config.sync_time().max(config.init_time());
-        too_slow("the next vote", giving_up + silence + config.init_time(), limit)
+        let first_start =
+            recovered_voters(recovery).filter_map(|id| start_after(id, None)).max()?;
+
+        // Voters name the old leader until they give it up, and a blocked link delays these votes.
+        // One `finalize_wait` covers their delay, and another the end of the election.
+        let last_old_vote = self.blocked_until.values().copied().fold(first_start, Instant::max);
+        let misled_until = last_old_vote + recovery.config().finalize_wait.times(2);
+
+        let restart = |voter| {
+            let own = self.ended.iter().filter(|election| election.server == voter);
+            let misled = own.map(|election| election.ended).filter(|at| *at <= misled_until).max();
+            start_after(voter, misled)
+        };
+        Some(recovered_voters(recovery).filter_map(restart).fold(first_start, Instant::max))
     }
 
     /// How long it takes until each recovered voter has received votes cast after `since`, if that

@@ -119,6 +119,17 @@ fn a_voter_that_looks_late_waits_for_a_repetition() {
 }
 
 #[test]
+fn a_voter_that_old_votes_have_misled_waits_for_a_repetition() {
+    let folder = with_regression("zab-old-votes-end-an-election");
+    let late = "`leader-established` was late: it held only at the check after 4 min";
+    assert_result(&folder, "s.json", 0, &format!("! held {late}"));
+    assert_result(&folder, "sweep s.json --seeds 100", 0, "recovered late");
+
+    let with_bug = "sweep s.json --seeds 40 --mutant no-quorum-check";
+    assert_result(&folder, with_bug, 1, "`leader-established` was violated in 40 of 40 seeds");
+}
+
+#[test]
 fn a_dirty_snapshot_explains_its_consequences_and_hides_no_mutant() {
     let folder = with_regression("zab-dirty-snapshot-spreads");
     let (code, summary) = folder.summary("sweep s.json --seeds 60");

@@ -133,6 +133,42 @@ fn nobody_is_blamed_for_a_server_that_disturbs_through_another() {
     }
 }
 
+/// n1 to n3 recover, and only n4 hears n5. In ZAB, n4 passes on the votes for n5, so the others
+/// elect a server that they can't reach. If there's a `crash_at`, n5 crashes then.
+fn relayed_by_n4(protocol: &str, within: &str, crash_at: Option<&str>) -> Value {
+    let core_and_client = ["n1", "n2", "n3", "client"];
+    let mut steps = vec![
+        json!({"at": "2s", "do": {"cut": {"from": "n5", "to": core_and_client, "both": true}}}),
+        json!({"at": "2s", "do": {"recover": {"node": ["n1", "n2", "n3"], "within": within}}}),
+    ];
+    steps.extend(crash_at.map(|at| json!({"at": at, "do": {"crash": "n5"}})));
+
+    scenario(protocol, &json!(steps))
+}
+
+#[test]
+fn zab_is_not_blamed_for_votes_that_another_server_passes_on() {
+    assert_nothing_violated(&relayed_by_n4("zab", "6s", None), "recovered late");
+}
+
+/// ZAB's worst case is 6 s, and it only starts when n5 has crashed.
+#[test]
+fn a_short_time_limit_allows_for_the_worst_case_after_a_disturbance() {
+    assert_nothing_violated(&relayed_by_n4("zab", "1s", Some("6s")), "recovered late");
+}
+
+#[test]
+fn a_disturbance_through_another_server_only_hides_a_bug_while_it_lasts() {
+    let with_bug = "sweep s.json --seeds 40 --mutant first-commit-needs-all";
+
+    let lasting = folder_of(&relayed_by_n4("raft", "6s", None));
+    assert_result(&lasting, with_bug, 3, "did not recover, and have no verdict");
+
+    let ended = folder_of(&relayed_by_n4("raft", "6s", Some("7900ms")));
+    assert_result(&ended, "sweep s.json --seeds 40", 0, "passed");
+    assert_result(&ended, with_bug, 1, "`requests-answered` was violated");
+}
+
 #[test]
 fn nobody_is_blamed_for_delayed_messages_of_a_crashed_server() {
     let steps = json!([
