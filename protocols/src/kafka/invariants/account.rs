@@ -88,9 +88,10 @@ struct Observed {
     proposed_unregistered: Option<u64>,
     /// The highest offset that it has reported in a fetch without a broker epoch.
     fetched_unregistered: Option<u64>,
-    /// It has lost records up to this offset and has registered again, but a late fetch without a
-    /// broker epoch can still report them.
+    /// The end of the lost records that such a fetch can still report after a new registration.
     lost_unregistered: Option<u64>,
+    /// It has lost records since its last registration.
+    has_new_loss: bool,
 }
 
 impl Account {
@@ -143,12 +144,18 @@ impl Account {
     }
 
     /// KRaft has registered a new incarnation, so nothing that the old one has reported counts.
-    /// Only the last member of an ISR without ELR keeps its place, and a proposal without a broker
-    /// epoch stays valid.
+    /// However, a proposal without a broker epoch stays valid, and two brokers keep their place:
+    /// the last member of an ISR without ELR, and a member of the ELR that has stopped cleanly.
     pub(super) fn note_registration(&mut self, look: &Look<'_>, id: NodeId) {
         let observed = self.replicas.entry(id).or_default();
         let is_proposed = observed.proposed_unregistered >= Some(self.state.partition_epoch);
-        let stays = self.state.isr.contains(&id) && !look.config().eligible_leader_replicas;
+        let has_new_loss = std::mem::take(&mut observed.has_new_loss);
+        let stays = if look.config().eligible_leader_replicas {
+            self.state.elr.contains(&id) && !has_new_loss
+        } else {
+            self.state.isr.contains(&id)
+        };
+
         if !is_proposed && !stays {
             let still_reported = observed.lost_until.take().min(observed.fetched_unregistered);
             observed.lost_unregistered = observed.lost_unregistered.max(still_reported);
@@ -222,6 +229,7 @@ impl Account {
         if may_lose && (is_shorter || has_other_tail || !log.covers(observed.end, observed.digest))
         {
             observed.lost_until = observed.lost_until.max(Some(observed.reported_end));
+            observed.has_new_loss = true;
         }
         observed.led_epoch = None;
         observed.high_watermark = replica.high_watermark();

@@ -145,7 +145,7 @@ impl Ledger {
                     self.accounts[partition.index()].note_state(look, state, had_member);
                 }
                 MetadataRecord::Broker(broker, new) => {
-                    if self.metadata.brokers.get(broker).is_some_and(|old| old.epoch != new.epoch) {
+                    if self.metadata.brokers.get(broker).is_none_or(|old| old.epoch != new.epoch) {
                         for account in &mut self.accounts {
                             account.note_registration(look, *broker);
                         }
