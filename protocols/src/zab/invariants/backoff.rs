@@ -144,9 +144,9 @@ impl Backoff {
         too_slow("the next vote", from_start.max(from_last_start)?, limit)
     }
 
-    /// When the last voter began an election that can succeed. That's its first one, unless votes
-    /// for the old leader have ended it. Later elections don't count, because a system that keeps
-    /// starting new ones would be excused forever.
+    /// When the last voter began an election that can succeed. That's its first one, unless that
+    /// ended so early that votes for the old leader may have ended it. Later elections don't count,
+    /// because a system that keeps starting new ones would be excused forever.
     fn last_start(&self, recovery: &Recovery<'_, ZabNode>) -> Option<Instant> {
         let start_after = |voter: NodeId, ended: Option<Instant>| {
             let own = self.elections().filter(|election| election.server == voter);
@@ -156,7 +156,7 @@ impl Backoff {
             recovered_voters(recovery).filter_map(|id| start_after(id, None)).max()?;
 
         // Voters name the old leader until they give it up, and a blocked link delays these votes.
-        // One `finalize_wait` covers their delay, and another the end of the election.
+        // Allow one `finalize_wait` for them to arrive, and another for the election to end.
         let last_old_vote = self.blocked_until.values().copied().fold(first_start, Instant::max);
         let misled_until = last_old_vote + recovery.config().finalize_wait.times(2);
 

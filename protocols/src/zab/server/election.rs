@@ -267,14 +267,14 @@ impl Server {
         }
         // A restarted server begins at round 1, so it must find a leader of any round.
         self.election.outside.insert(from, theirs);
-        let sets = [(is_same_round, &self.election.received), (true, &self.election.outside)];
-        let is_elected = sets.into_iter().any(|(is_open, set)| {
+
+        let has_elected = |set: &VecMap<NodeId, Notification>, counts_self: bool| {
             // Outside of an election, zxid and round of a vote are those of earlier times.
-            let supports = |id| {
-                set.get(&id).is_some_and(|other: &Notification| {
-                    (other.vote.leader, other.vote.epoch) == (vote.leader, vote.epoch)
-                })
+            let is_for_leader = |other: &Notification| {
+                (other.vote.leader, other.vote.epoch) == (vote.leader, vote.epoch)
             };
+            let supports =
+                |id| counts_self && id == self.id || set.get(&id).is_some_and(is_for_leader);
             let is_confirmed = if vote.leader == self.id {
                 // In another round, the votes are for a leadership that this server has ended.
                 is_same_round
@@ -282,8 +282,13 @@ impl Server {
                 let said = set.get(&vote.leader).map(|it| it.state);
                 said == Some(PeerState::Leading) || cx.mutant(JOIN_WITHOUT_LEADER)
             };
-            is_open && is_confirmed && self.ensemble.is_quorum(supports)
-        });
+            is_confirmed && self.ensemble.is_quorum(supports)
+        };
+        // A real server also sends its vote to itself, so that vote is among those of the round.
+        let agrees = self.election.vote == vote;
+        let is_elected = is_same_round && has_elected(&self.election.received, agrees)
+            || has_elected(&self.election.outside, false);
+
         if is_elected {
             self.election.round = round;
             self.election.vote = vote;

@@ -160,11 +160,19 @@ fn a_short_time_limit_allows_for_the_worst_case_after_a_disturbance() {
 #[test]
 fn a_disturbance_through_another_server_only_hides_a_bug_while_it_lasts() {
     let with_bug = "sweep s.json --seeds 40 --mutant first-commit-needs-all";
+    // n5 hears nobody, so it keeps starting elections and raises the term of n4.
+    let with_deaf_n5 = |crash_at| {
+        let mut scenario = relayed_by_n4("raft", "6s", crash_at);
+        let cut = json!({"at": "2s", "do": {"cut": {"from": "n4", "to": "n5"}}});
+        scenario["steps"].as_array_mut().unwrap().insert(0, cut);
+        scenario["config"] = json!({"pre_vote": false, "check_quorum": false});
+        folder_of(&scenario)
+    };
 
-    let lasting = folder_of(&relayed_by_n4("raft", "6s", None));
+    let lasting = with_deaf_n5(None);
     assert_result(&lasting, with_bug, 3, "did not recover, and have no verdict");
 
-    let ended = folder_of(&relayed_by_n4("raft", "6s", Some("7900ms")));
+    let ended = with_deaf_n5(Some("7900ms"));
     assert_result(&ended, "sweep s.json --seeds 40", 0, "passed");
     assert_result(&ended, with_bug, 1, "`requests-answered` was violated");
 }
