@@ -87,6 +87,7 @@ pub(super) fn no_election(recovery: &Recovery<'_>) -> Option<String> {
         .or_else(|| lasting_tie(recovery))
         .or_else(|| too_slow("an election", election, recovery.window.length()))
         .or_else(|| unapplied_configuration(recovery))
+        .or_else(|| missed_configuration(recovery))
         .or_else(|| outrun_candidates(recovery))
 }
 
@@ -161,6 +162,26 @@ fn unapplied_configuration(recovery: &Recovery<'_>) -> Option<String> {
     Some(format!(
         "{name} has not applied its last configuration, and no server can win an election"
     ))
+}
+
+/// A leader can be lost before the others receive its last configuration. They then need a majority
+/// of their own, older one. This only applies at the end, because the entry may still arrive.
+fn missed_configuration(recovery: &Recovery<'_>) -> Option<String> {
+    if recovery.phase != Phase::Ends {
+        return None;
+    }
+
+    let has_recovered = |id| recovery.window.core.contains(&id);
+    let has_majority = |it: &Server| it.is_promotable() && it.members.is_quorum(has_recovered);
+    if recovered(recovery).any(has_majority) {
+        return None;
+    }
+
+    let (index, members) = newest(recovery)?.configs.latest();
+    let has_missed = |it: &&Server| common_prefix(recovery, it.id) < *index;
+    let voter = recovered(recovery).filter(has_missed).find(|it| members.is_voter(it.id))?;
+    let name = recovery.node_list().name(voter.id);
+    Some(format!("{name} lacks the latest configuration, and no majority of its own has recovered"))
 }
 
 /// etcd ignores a request for a vote with an old term (`raft.Step`). A server with an old
