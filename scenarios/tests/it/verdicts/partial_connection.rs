@@ -160,7 +160,7 @@ fn a_short_time_limit_allows_for_the_worst_case_after_a_disturbance() {
 #[test]
 fn a_disturbance_through_another_server_only_hides_a_bug_while_it_lasts() {
     let with_bug = "sweep s.json --seeds 40 --mutant first-commit-needs-all";
-    // n5 hears nobody, so it keeps starting elections and raises the term of n4.
+    // n5 receives nothing, so it keeps starting elections and raises the term of n4.
     let with_deaf_n5 = |crash_at| {
         let mut scenario = relayed_by_n4("raft", "6s", crash_at);
         let cut = json!({"at": "2s", "do": {"cut": {"from": "n4", "to": "n5"}}});
