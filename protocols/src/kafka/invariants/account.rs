@@ -90,8 +90,6 @@ struct Observed {
     fetched_unregistered: Option<u64>,
     /// The end of the lost records that such a fetch can still report after a new registration.
     lost_unregistered: Option<u64>,
-    /// It has lost records since its last registration.
-    has_new_loss: bool,
 }
 
 impl Account {
@@ -146,12 +144,11 @@ impl Account {
     /// KRaft has registered a new incarnation, so nothing that the old one has reported counts.
     /// However, a proposal without a broker epoch stays valid, and two brokers keep their place:
     /// the last member of an ISR without ELR, and a member of the ELR that has stopped cleanly.
-    pub(super) fn note_registration(&mut self, look: &Look<'_>, id: NodeId) {
+    pub(super) fn note_registration(&mut self, look: &Look<'_>, id: NodeId, is_clean: bool) {
         let observed = self.replicas.entry(id).or_default();
         let is_proposed = observed.proposed_unregistered >= Some(self.state.partition_epoch);
-        let has_new_loss = std::mem::take(&mut observed.has_new_loss);
         let stays = if look.config().eligible_leader_replicas {
-            self.state.elr.contains(&id) && !has_new_loss
+            self.state.elr.contains(&id) && is_clean
         } else {
             self.state.isr.contains(&id)
         };
@@ -218,7 +215,14 @@ impl Account {
         reset.map(|reset| reset.cause).or(is_deposed.then_some(Cause::Uncommitted))
     }
 
-    pub(super) fn note_boot(&mut self, id: NodeId, replica: &Replica, log: &Log, may_lose: bool) {
+    /// Returns `true` if the replica has lost records since its last step.
+    pub(super) fn note_boot(
+        &mut self,
+        id: NodeId,
+        replica: &Replica,
+        log: &Log,
+        may_lose: bool,
+    ) -> bool {
         self.confirmed.remove(&id);
         let observed = self.replicas.entry(id).or_default();
         let reported_end = observed.reported_end;
@@ -226,14 +230,16 @@ impl Account {
         let has_other_tail = reported_end > observed.end
             && log.digest_at(reported_end) != self.log.digest_at(reported_end);
         let is_shorter = log.last_index() < reported_end;
-        if may_lose && (is_shorter || has_other_tail || !log.covers(observed.end, observed.digest))
-        {
+        let has_lost = may_lose
+            && (is_shorter || has_other_tail || !log.covers(observed.end, observed.digest));
+        if has_lost {
             observed.lost_until = observed.lost_until.max(Some(observed.reported_end));
-            observed.has_new_loss = true;
         }
+
         observed.led_epoch = None;
         observed.high_watermark = replica.high_watermark();
         observed.has_booted = true;
+        has_lost
     }
 
     /// Observes the replica of the node that took the step.

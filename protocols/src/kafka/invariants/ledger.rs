@@ -6,6 +6,7 @@ use sim_engine::{Invariant, InvariantInfo, Moment, NodeId, Violation};
 use super::Look;
 use super::account::Account;
 use super::caches::Caches;
+use super::restarts::Restarts;
 use crate::kafka::admin::Election;
 use crate::kafka::broker::Broker;
 use crate::kafka::controller::QuorumController;
@@ -23,6 +24,7 @@ pub(super) struct Ledger {
     topic: Topic,
     pub(super) accounts: Vec<Account>,
     pub(super) caches: Caches,
+    restarts: Restarts,
     /// What KRaft has committed.
     metadata: Metadata,
     /// The digest of the last tree of ZooKeeper.
@@ -70,6 +72,9 @@ impl Ledger {
                 Some(Api::AlterPartition(proposal)) => {
                     self.accounts[proposal.partition.index()].note_proposal(proposal);
                 }
+                Some(&Api::BrokerRegistration { incarnation, previous_epoch: Some(epoch) }) => {
+                    self.restarts.note_clean_stop(look.node, incarnation, epoch);
+                }
                 Some(Api::ElectLeaders(Election::Unclean)) => self.unclean_requests.push(look.node),
                 Some(Api::ElectLeadersResponse(_)) => {
                     self.unclean_requests.extract_if(.., |sender| *sender == peer).next();
@@ -84,14 +89,19 @@ impl Ledger {
 
     fn note_broker(&mut self, look: &Look<'_>, broker: &Broker) {
         let is_cache_lost = self.caches.note_step(look, broker);
+        let mut has_lost_records = false;
         for replica in broker.replicas() {
             let account = &mut self.accounts[replica.partition().index()];
             let log = broker.log(replica.partition());
             if look.moment == Moment::Boot {
-                account.note_boot(look.node, replica, log, is_cache_lost);
+                has_lost_records |= account.note_boot(look.node, replica, log, is_cache_lost);
             }
             account.note_step(look, replica, log);
         }
+        if look.moment == Moment::Boot {
+            self.restarts.note_boot(look, has_lost_records);
+        }
+
         for (_, _, message) in look.sent() {
             match message.api() {
                 Some(Api::ProduceResponse(receipt)) => {
@@ -145,9 +155,12 @@ impl Ledger {
                     self.accounts[partition.index()].note_state(look, state, had_member);
                 }
                 MetadataRecord::Broker(broker, new) => {
-                    if self.metadata.brokers.get(broker).is_none_or(|old| old.epoch != new.epoch) {
+                    let old = self.metadata.brokers.get(broker);
+                    if old.is_none_or(|old| old.epoch != new.epoch) {
+                        let is_clean =
+                            old.is_some_and(|old| self.restarts.is_clean(*broker, old, new));
                         for account in &mut self.accounts {
-                            account.note_registration(look, *broker);
+                            account.note_registration(look, *broker, is_clean);
                         }
                     }
                 }

@@ -8,6 +8,7 @@ mod ledger;
 mod liveness;
 mod logs;
 mod reads;
+mod restarts;
 mod survival;
 mod watermark;
 

@@ -12,6 +12,7 @@ mod incidents;
 mod judged;
 mod known_limits;
 mod lasting_partition;
+mod late_fetch;
 mod leases;
 mod limits;
 mod outages;
