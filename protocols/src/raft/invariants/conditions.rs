@@ -10,7 +10,7 @@ use crate::kit::{
 };
 use crate::raft::RaftNode;
 use crate::raft::config::Profile;
-use crate::raft::server::Server;
+use crate::raft::server::{Role, Server};
 use crate::raft::state::Membership;
 
 pub(super) type Recovery<'a> = sim_engine::Recovery<'a, RaftNode>;
@@ -67,7 +67,7 @@ impl RecoveringService for Server {
         let voters = latest_members(recovery)?.voters();
         let (core, others): (Vec<NodeId>, Vec<NodeId>) =
             voters.iter().partition(|id| recovery.window.core.contains(id));
-        outside_disturbance(recovery, &core, &others)
+        outside_disturbance(recovery, &core, &others).or_else(|| uninformed_rival(recovery))
     }
 }
 
@@ -164,24 +164,26 @@ fn unapplied_configuration(recovery: &Recovery<'_>) -> Option<String> {
     ))
 }
 
-/// A leader can be lost before the others receive its last configuration. They then need a majority
-/// of their own, older one. This only applies at the end, because the entry may still arrive.
+/// A leader can be lost before the others have the same configuration as it has. A candidate then
+/// needs the votes of a majority in its own one. This only applies at the end, because the missing
+/// entries may still arrive.
 fn missed_configuration(recovery: &Recovery<'_>) -> Option<String> {
     if recovery.phase != Phase::Ends {
         return None;
     }
 
-    let has_recovered = |id| recovery.window.core.contains(&id);
-    let has_majority = |it: &Server| it.is_promotable() && it.members.is_quorum(has_recovered);
-    if recovered(recovery).any(has_majority) {
+    let has_recovered = |voter: &Server| recovery.window.core.contains(&voter.id);
+    let can_lead = |it: &Server| it.is_promotable() && has_votes(it, recovery, has_recovered);
+    if recovered(recovery).any(can_lead) {
         return None;
     }
 
     let (index, members) = newest(recovery)?.configs.latest();
-    let has_missed = |it: &&Server| common_prefix(recovery, it.id) < *index;
-    let voter = recovered(recovery).filter(has_missed).find(|it| members.is_voter(it.id))?;
+    // It either lacks that entry, or has a later configuration from a deposed leader.
+    let differs = |it: &&Server| common_prefix(recovery, it.id) < it.configs.latest().0.max(*index);
+    let voter = recovered(recovery).filter(differs).find(|it| members.is_voter(it.id))?;
     let name = recovery.node_list().name(voter.id);
-    Some(format!("{name} lacks the latest configuration, and no majority of its own has recovered"))
+    Some(format!("{name} has a different configuration, and no recovered server can be elected"))
 }
 
 /// etcd ignores a request for a vote with an old term (`raft.Step`). A server with an old
@@ -209,19 +211,56 @@ fn outrun_candidates(recovery: &Recovery<'_>) -> Option<String> {
     Some(format!("{name} has old members and keeps the voters in later terms than candidates"))
 }
 
+/// A voter sends no requests to a candidate that its configuration lacks, so that candidate only
+/// learns its term from a refusal. To get its vote, the candidate must then time out first, which
+/// rarely happens. Applies only if every server that could win needs the vote of such a rival.
+fn uninformed_rival(recovery: &Recovery<'_>) -> Option<String> {
+    // A leader informs the rival, unless the rival's term deposes it when the recovery begins.
+    let is_leader = |server: &Server| matches!(server.role, Role::Leader(_));
+    let is_informed = recovery.phase != Phase::Begins && recovered(recovery).any(is_leader);
+    if recovery.config().pre_vote || is_informed {
+        return None;
+    }
+
+    let rival_of = |candidate: &Server| {
+        let is_rival = |voter: &Server| {
+            voter.id != candidate.id
+                && voter.is_promotable()
+                && !voter.members.is_voter(candidate.id)
+        };
+        let wins_anyway = has_votes(candidate, recovery, |voter| !is_rival(voter));
+        if wins_anyway { None } else { recovered(recovery).find(|voter| is_rival(voter)) }
+    };
+    let can_lead = |it: &&Server| it.is_promotable() && has_votes(it, recovery, |_| true);
+    let rivals: Vec<&Server> =
+        recovered(recovery).filter(can_lead).map(rival_of).collect::<Option<_>>()?;
+
+    let name = recovery.node_list().name(rivals.first()?.id);
+    Some(format!("{name} has an old configuration and keeps starting elections that it can't win"))
+}
+
 fn recovered<'a>(recovery: &Recovery<'a>) -> impl Iterator<Item = &'a Server> {
     recovery.window.core.iter().filter_map(|id| server(recovery, *id))
 }
 
-/// Returns `true` if the log of a candidate suffices for a quorum of the voters that `listen`.
+/// Returns `true` if a candidate is a voter, and gets enough votes from the voters that `listen`.
 fn can_win(candidate: &Server, recovery: &Recovery<'_>, listen: impl Fn(&Server) -> bool) -> bool {
+    candidate.members.is_voter(candidate.id) && has_votes(candidate, recovery, listen)
+}
+
+/// Returns `true` if the log of a candidate suffices for a quorum of the voters that `listen`.
+fn has_votes(
+    candidate: &Server,
+    recovery: &Recovery<'_>,
+    listen: impl Fn(&Server) -> bool,
+) -> bool {
     let log = &candidate.durable.log;
     let grants = |voter: &Server| {
         listen(voter) && voter.durable.log.is_up_to_date(log.last_term(), log.last_index())
     };
     let votes =
         |id| recovery.are_connected(candidate.id, id) && server(recovery, id).is_some_and(grants);
-    candidate.members.is_voter(candidate.id) && candidate.members.is_quorum(votes)
+    candidate.members.is_quorum(votes)
 }
 
 /// What is wrong with the voters and their connections.

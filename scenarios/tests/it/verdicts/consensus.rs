@@ -96,36 +96,6 @@ fn older_data_is_a_known_limit_only_on_a_connection_without_a_new_handshake() {
     assert!(outcome.contains("and then that at") && !outcome.contains("the session has left"));
 }
 
-/// n1 demotes itself, so n2 is a majority in the new configuration, but not in the old one.
-#[test]
-fn raft_only_has_to_recover_in_a_configuration_that_has_reached_the_servers() {
-    let demote = json!({"demote": {"server": "n1"}});
-    let with_cut_at = |at: &str| {
-        let scenario = json!({
-            "protocol": "raft",
-            "nodes": 2,
-            "duration": "6s",
-            "steps": [
-                {"at": "0ms", "do": {"fire": {"node": "n1", "timer": "election"}}},
-                {"at": "1s", "do": {"admin": {"node": "n1", "command": demote}}},
-                {"at": at, "do": {"cut": {"from": "n1"}}},
-                {"at": "2s", "do": {"recover": {"node": "n2", "within": "3s"}}}
-            ]
-        });
-        let folder = Folder::new("missed-configuration");
-        folder.file("s.json", &scenario.to_string());
-        folder
-    };
-
-    let reason = "n2 lacks the latest configuration, and no majority of its own has recovered";
-    let missed = with_cut_at("1s");
-    assert_result(&missed, "s.json", 0, &format!("not checked election-liveness: {reason}"));
-    assert_result(&missed, "s.json --lang zh", 0, "n2 缺少最新配置");
-    assert_result(&missed, "test s.json --seeds 20", 3, "1 undecided");
-
-    assert_result(&with_cut_at("1500ms"), "test s.json --seeds 20", 0, "1 passed");
-}
-
 #[test]
 fn backoff_of_votes_makes_a_recovery_late() {
     let observer = with_regression("zab-vote-lost-on-a-half-open-link");

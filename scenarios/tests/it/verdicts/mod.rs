@@ -26,5 +26,6 @@ mod stores;
 mod success;
 mod times;
 mod total_loss;
+mod unfinished_change;
 mod weakened;
 mod zookeeper;
