@@ -17,7 +17,8 @@ pub(super) struct Restarts {
 }
 
 impl Restarts {
-    /// A clean stop flushes the logs, so it only loses records if the disk is faulty.
+    /// A clean stop flushes the logs, so lost records disprove it. However, a faulty disk can lose
+    /// them anyway, so we believe a broker whose disk has had any fault.
     pub(super) fn note_boot(&mut self, look: &Look<'_>, has_lost_records: bool) {
         if has_lost_records && !look.machine(look.node).had_disk_fault(Instant::ZERO) {
             self.unclean.insert(look.node);

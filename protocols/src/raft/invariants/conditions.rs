@@ -10,7 +10,7 @@ use crate::kit::{
 };
 use crate::raft::RaftNode;
 use crate::raft::config::Profile;
-use crate::raft::server::{Role, Server};
+use crate::raft::server::Server;
 use crate::raft::state::Membership;
 
 pub(super) type Recovery<'a> = sim_engine::Recovery<'a, RaftNode>;
@@ -67,7 +67,7 @@ impl RecoveringService for Server {
         let voters = latest_members(recovery)?.voters();
         let (core, others): (Vec<NodeId>, Vec<NodeId>) =
             voters.iter().partition(|id| recovery.window.core.contains(id));
-        outside_disturbance(recovery, &core, &others).or_else(|| uninformed_rival(recovery))
+        outside_disturbance(recovery, &core, &others)
     }
 }
 
@@ -89,6 +89,7 @@ pub(super) fn no_election(recovery: &Recovery<'_>) -> Option<String> {
         .or_else(|| unapplied_configuration(recovery))
         .or_else(|| missed_configuration(recovery))
         .or_else(|| outrun_candidates(recovery))
+        .or_else(|| race_for_terms(recovery))
 }
 
 /// Without random timeouts, the votes can split forever. A file that asks for a recovery gets
@@ -165,7 +166,7 @@ fn unapplied_configuration(recovery: &Recovery<'_>) -> Option<String> {
 }
 
 /// A leader can be lost before the others have the same configuration as it has. A candidate then
-/// needs the votes of a majority in its own one. This only applies at the end, because the missing
+/// needs the votes of a majority in its own. This only applies at the end, because the missing
 /// entries may still arrive.
 fn missed_configuration(recovery: &Recovery<'_>) -> Option<String> {
     if recovery.phase != Phase::Ends {
@@ -211,32 +212,34 @@ fn outrun_candidates(recovery: &Recovery<'_>) -> Option<String> {
     Some(format!("{name} has old members and keeps the voters in later terms than candidates"))
 }
 
-/// A voter sends no requests to a candidate that its configuration lacks, so that candidate only
-/// learns its term from a refusal. To get its vote, the candidate must then time out first, which
-/// rarely happens. Applies only if every server that could win needs the vote of such a rival.
-fn uninformed_rival(recovery: &Recovery<'_>) -> Option<String> {
-    // A leader informs the rival, unless the rival's term deposes it when the recovery begins.
-    let is_leader = |server: &Server| matches!(server.role, Role::Leader(_));
-    let is_informed = recovery.phase != Phase::Begins && recovered(recovery).any(is_leader);
-    if recovery.config().pre_vote || is_informed {
+/// A server sends no requests to a candidate that isn't a voter in its configuration, so that
+/// candidate only learns its term from a refusal. An election is slow if every server that could
+/// win needs the vote of such a rival. With PreVote, rivals don't raise their terms.
+fn race_for_terms(recovery: &Recovery<'_>) -> Option<String> {
+    if recovery.config().pre_vote {
         return None;
     }
 
-    let rival_of = |candidate: &Server| {
-        let is_rival = |voter: &Server| {
+    let rivals_of = |candidate: &Server| {
+        let is_rival = |voter: &&Server| {
             voter.id != candidate.id
                 && voter.is_promotable()
                 && !voter.members.is_voter(candidate.id)
         };
-        let wins_anyway = has_votes(candidate, recovery, |voter| !is_rival(voter));
-        if wins_anyway { None } else { recovered(recovery).find(|voter| is_rival(voter)) }
+        let count = recovered(recovery).filter(is_rival).count();
+        let is_delayed = count > 0 && !has_votes(candidate, recovery, |voter| !is_rival(&voter));
+        is_delayed.then_some(count)
     };
     let can_lead = |it: &&Server| it.is_promotable() && has_votes(it, recovery, |_| true);
-    let rivals: Vec<&Server> =
-        recovered(recovery).filter(can_lead).map(rival_of).collect::<Option<_>>()?;
+    let counts: Vec<usize> =
+        recovered(recovery).filter(can_lead).map(rivals_of).collect::<Option<_>>()?;
 
-    let name = recovery.node_list().name(rivals.first()?.id);
-    Some(format!("{name} has an old configuration and keeps starting elections that it can't win"))
+    match Timing::of(recovery).unlucky_race(counts.into_iter().min()?) {
+        Some(race) => too_slow("an election", backoff(recovery) + race, recovery.window.length()),
+        None => {
+            Some("a server with a different configuration can outrun every candidate".to_owned())
+        }
+    }
 }
 
 fn recovered<'a>(recovery: &Recovery<'a>) -> impl Iterator<Item = &'a Server> {

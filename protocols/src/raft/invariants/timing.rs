@@ -13,6 +13,11 @@ const ELECTIONS: u64 = 6;
 /// of the others. Each attempt is then a race that an eligible candidate wins with a probability of
 /// about 1/4 or more.
 const RACES: u64 = 3;
+/// An unlucky race for terms lasts this many times as long as an average one. Only about two in a
+/// billion last longer.
+const BAD_LUCK: u64 = 20;
+/// A race for terms that can last longer than this counts as endless.
+const RACE_MAX: Duration = Duration::secs(3_600);
 /// The tolerated message loss per million.
 const LOSS_MAX: u32 = 50_000;
 
@@ -120,6 +125,26 @@ impl<'a> Timing<'a> {
         let rivals = request.times(self.servers).as_nanos().checked_div(spread).unwrap_or(0);
         let races = if self.restarts_timeouts() { RACES } else { 0 };
         self.usual_election().times(1 + rivals + races + u64::from(has_outsider))
+    }
+
+    /// The time that a candidate may need to get ahead of `rivals` servers whose terms it only
+    /// learns from refusals, or `None` if it may never do so. After a refusal, it has to time
+    /// out and deliver its next request before a rival times out again.
+    pub(super) fn unlucky_race(&self, rivals: usize) -> Option<Duration> {
+        let longest = self.config.election_timeout.max;
+        let spread = longest.as_nanos() - self.config.election_timeout.min.as_nanos();
+        let lead = u128::from(spread.checked_sub(self.round().as_nanos())?);
+
+        // With uniform timeouts, an attempt beats one rival with a probability of at least
+        // lead³ / (6 · spread² · longest).
+        let per_win =
+            u128::from(spread).checked_pow(2)?.checked_mul(6 * u128::from(longest.as_nanos()))?;
+        let attempts = u64::try_from(per_win.checked_div(lead.checked_pow(3)?)?).ok()?;
+
+        let average =
+            (0..rivals).try_fold(longest.as_nanos(), |time, _| time.checked_mul(attempts))?;
+        let unlucky = Duration::nanos(average.checked_mul(BAD_LUCK)?);
+        (unlucky <= RACE_MAX).then_some(unlucky)
     }
 
     /// With ticks, a higher term restarts the timeout even if the vote is rejected.

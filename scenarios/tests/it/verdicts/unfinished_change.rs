@@ -109,6 +109,14 @@ fn a_voter_with_an_old_configuration_can_delay_an_election() {
 
     assert_result(&folder, "sweep s.json --seeds 200", 0, "recovered late");
 
-    let with_bug = "sweep s.json --seeds 20 --mutant first-commit-needs-all";
-    assert_result(&folder, with_bug, 1, "`requests-answered` was violated");
+    // The extra time is limited, so it hides no bug that prevents an election.
+    for mutant in ["candidate-gives-up", "same-timeouts"] {
+        let with_bug = format!("sweep s.json --seeds 20 --mutant {mutant}");
+        assert_result(&folder, &with_bug, 1, "`election-liveness` was violated");
+    }
+
+    // With such similar timeouts, there's no worst case, so a bug leaves the run undecided.
+    let narrow = "sweep s.json --seeds 20 --set config.election_timeout=150ms..151ms";
+    assert_result(&folder, narrow, 0, "recovered late");
+    assert_result(&folder, &format!("{narrow} --mutant candidate-gives-up"), 3, "can outrun");
 }
