@@ -248,7 +248,9 @@ test("a link to a late moment keeps its story, also in the other language", asyn
   assert.equal(await digest(), played);
 });
 
-for (const [version, commit] of Object.entries({ "0.1.6": "ea13f82", "0.1.7": "6c2bd4c" })) {
+const RELEASES = { "0.1.6": "ea13f82", "0.1.7": "6c2bd4c", "0.1.9": "50a90ed" };
+
+for (const [version, commit] of Object.entries(RELEASES)) {
   test(`the links of ${version} open the same runs`, async () => {
     const path = `../../../scenarios/tests/testdata/releases/${commit}/laboratory-links.json`;
     const links = JSON.parse(readFileSync(new URL(path, import.meta.url)));

@@ -97,6 +97,16 @@ fn idle_clients_reveal_a_replica_that_only_a_new_write_repairs() {
 }
 
 #[test]
+fn the_failure_file_of_an_earlier_release_still_shows_its_mutant() {
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/testdata/releases/50a90ed/cluster");
+    mirrors().regressions(folder).unwrap();
+
+    let unchecked = cluster::<Mirror>(3).after_faults("all-catch-up", |_| ());
+    let report = unchecked.regressions(folder).unwrap_err().to_string();
+    assert!(report.contains("no longer violates `all-catch-up`"), "{report}");
+}
+
+#[test]
 fn clients_that_resume_after_the_check_must_be_served() {
     let buggy = mirrors().mutant("falls-asleep").set(r#"chaos.kinds=["duplicate"]"#);
 

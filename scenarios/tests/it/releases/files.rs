@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use sim_engine::Recording;
 
-use super::{Printed, Release, column, format_1};
+use super::{Printed, Release, column, entries, format_1};
 
 /// What a release made of a scenario file or one of its variants.
 #[derive(Deserialize)]
@@ -22,7 +22,9 @@ fn corrections(release: &Release, argument: &str) -> &'static [&'static str] {
     match argument {
         _ if release.has_format_1() => format_1::corrections(argument),
         // These templates have a wide search, which has since gained operations and commands.
-        _ if argument.starts_with("templates/") => &["chaos.extras=false"],
+        _ if argument.starts_with("templates/") && release.0.ends_with("41110fe") => {
+            &["chaos.extras=false"]
+        }
         _ if !release.0.ends_with("e04fd88") => &[],
         // This run relies on a fencing of 5 s, where the other machine does not answer.
         "scenarios/qjm-deposed-stale-read.json" => &["config.connect_timeout=2500ms"],
@@ -57,11 +59,17 @@ fn scenario_files_have_the_results_of_their_release() {
     }
 }
 
+fn failure_files(release: &Release) -> Vec<String> {
+    let folders = ["failures", "more-failures"].map(|folder| release.0.join(folder));
+    let paths = folders.iter().filter(|folder| folder.exists()).flat_map(|folder| entries(folder));
+    paths.map(|path| path.strip_prefix(&release.0).unwrap().display().to_string()).collect()
+}
+
 #[test]
 fn failure_files_violate_their_invariant_again_at_the_same_time() {
     for release in Release::all() {
         let folder = release.copy();
-        for file in ["failures/found.json", "failures/shrunk.json"] {
+        for file in &failure_files(&release) {
             let failure: Value = release.current(file);
             let printed = Printed::of(&folder, &format!("replay {file} --no-files --format json"));
             let invariant = failure["invariant"].as_str().unwrap();
@@ -99,6 +107,29 @@ fn shards_merge_into_the_summary_of_their_release() {
         let printed = Printed::of(&release.copy(), &format!("{words} --format json"));
         assert_eq!(printed.code, 0, "{release:?}: {}", printed.notes);
         assert_contains(&printed.json(), &release.current("summaries/merged.json"), "");
+    }
+}
+
+#[test]
+fn summaries_keep_their_causes_known_failures_and_reused_seeds() {
+    let cases = [
+        ("known-limit", 1, "   known limit: a replica replaces its data"),
+        ("setting", 1, "   caused by the `reads` setting"),
+        ("known-failure", 0, "1 passed, 0 failed, 1 known failure"),
+        ("reused", 0, "reused from an earlier sweep"),
+    ];
+    for release in Release::with("summaries/reused.json") {
+        let folder = release.copy();
+        for (name, code, words) in cases {
+            let file = format!("summaries/{name}.json");
+
+            let printed = Printed::of(&folder, &format!("merge {file}"));
+            assert_eq!(printed.code, code, "{file}: {printed:?}");
+            assert!(printed.out.contains(words), "{file}: {printed:?}");
+
+            let merged = Printed::of(&folder, &format!("merge {file} --format json"));
+            assert_contains(&merged.json(), &release.json(&file), name);
+        }
     }
 }
 

@@ -31,6 +31,19 @@ SCENARIOS = """split-brain raft-three-rooms raft-disk-lies raft-leadership-trans
 FAILING = "raft-figure8-indirect-commit --mutant commit-old-term"
 SHRUNK = "txn3-partition-diverges"
 SWEPT = "raft-pause-and-lease"
+# Failures of more systems, some of which depend on a setting, a command or a selector. Each is the first one of a sweep.
+MORE_FAILURES = {
+    "blocking-repair": "quorum-chaos --set config.reads=blocking-repair --set config.read_quorum=1 --set config.write_quorum=3",
+    "followers": "raft-lease-survives-a-restart --mutant votes-in-lease",
+    "force-new-cluster": "raft-etcd-force-new-cluster",
+    "kafka": "templates/kafka.json --set config.acks=1",
+    "proxied": "zab-client-returns --set network.proxied=true --mutant accept-ahead-client",
+    "redis-cluster": "rcl-async-failover-loses-writes",
+    "restart-notice": "txn2-chaos@combined --set config.restart_notice=by-reply --mutant client-ignores-restart",
+    "sentinel": "short/lost-write.json",
+    "zab": "zab-crash-in-newleader --mutant epoch-before-log",
+}
+FOUND_BYTES_MAX = 8_000
 RECORDING = "etcd/etcd-transfer-n3-noprevote-2.json"
 ABORTED_READ = """\
 {:process 0 :type :invoke :f :txn :value [[:append :x 1]]}
@@ -267,6 +280,33 @@ def record_failures_and_summaries(scratch: Path) -> None:
     write("summaries/merged.json", merged.stdout)
 
 
+def record_more_failures(scratch: Path) -> None:
+    for name, words in MORE_FAILURES.items():
+        run(f"sweep {words} --set expect={{}} --seeds 100 --fail-fast --out {scratch}/{name}", codes=(1,))
+        minimized = sorted(scratch.glob(f"{name}/failures/*-shrunk.json"))[0]
+
+        # Minimizing can remove the very setting that the file is meant to keep.
+        found = minimized.with_name(minimized.name.replace("-shrunk", ""))
+        write(f"more-failures/{name}.json", (found if found.stat().st_size < FOUND_BYTES_MAX else minimized).read_text())
+
+
+def record_annotated_summaries(scratch: Path) -> None:
+    """Summaries with the cause of a violation, with a known failure, and of a sweep that was reused."""
+    causes = {"known-limit": MORE_FAILURES["sentinel"], "setting": "raft-read-paths@local"}
+    for name, words in causes.items():
+        write(f"summaries/{name}.json", run(f"sweep {words} --set expect={{}} --seeds 2 --no-files --format json", codes=(1,)).stdout)
+
+    (scratch / "regressions").mkdir()
+    shutil.copy(FOLDER / "more-failures/sentinel.json", scratch / "regressions")
+    run("replay regressions/sentinel.json --accept --no-files", folder=scratch)
+    run("test raft-elect --seeds 1 --regressions regressions --out known", codes=(0,), folder=scratch)
+    write("summaries/known-failure.json", (scratch / "known/summary.json").read_text())
+
+    for _ in range(2):
+        run("sweep raft-elect --seeds 2 --out reused", folder=scratch)
+    write("summaries/reused.json", (scratch / "reused/summary.json").read_text())
+
+
 def keys(value: object, path: str = "", levels: int = 0) -> Iterator[str]:
     """The paths of all values, each with its JSON type."""
     # The scenario in a failure file is an input.
@@ -372,6 +412,8 @@ with tempfile.TemporaryDirectory() as scratch:
     if "--edit-figure" in commands[""]:
         record_edited_figure(Path(scratch))
     record_failures_and_summaries(Path(scratch))
+    record_more_failures(Path(scratch))
+    record_annotated_summaries(Path(scratch))
     # The keys of JSON outputs are stable since format 2.
     if "upgrade" in commands:
         record_outputs(commands, Path(scratch))
