@@ -87,8 +87,9 @@ timed() {
     "$@"
 }
 
+# With `--lib`, this includes the internal crates.
 api_documentation() {
-    RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --quiet
+    RUSTDOCFLAGS="-D warnings" cargo doc --workspace --lib --no-deps --quiet
 }
 
 # In their folder, the configuration adds `--cfg tokio_unstable`.

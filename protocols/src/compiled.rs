@@ -11,7 +11,6 @@ pub trait Compiled: Protocol {
     fn execute(spec: Spec<Self::Node>, reseed: Option<(Instant, u64)>) -> (Outcome, Trace);
 
     /// Calls [`sim_engine::Simulation::branch`].
-    #[doc(hidden)]
     fn branch(spec: Spec<Self::Node>) -> Box<dyn Branch> {
         sim_engine::Simulation::branch(spec)
     }

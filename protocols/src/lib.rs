@@ -1,6 +1,8 @@
 //! The protocols of Partitura: one module each, implemented as state machines with the engine's
 //! [`Node`](sim_engine::Node) trait.
 //!
+//! This crate is internal: only the `partitura` program uses it, and it can change in any release.
+//!
 //! To add a protocol, copy `echo` and declare the module here. A protocol performs no I/O and does
 //! not depend on the network, the faults or the random streams of the engine.
 
@@ -11,7 +13,6 @@ pub mod atomic_commit;
 pub mod chord;
 mod command_text;
 mod compat;
-#[doc(hidden)]
 pub mod compiled;
 pub mod consul;
 pub mod dynamo;

@@ -62,7 +62,6 @@ pub fn known_limit_sentence(limit: &str, invariant: Option<&str>) -> String {
 
 impl Report {
     /// The findings of the run. If a caller has changed `unmet`, they follow that list.
-    #[doc(hidden)]
     pub fn findings(&self) -> Vec<Finding> {
         let judged = self.trace.findings();
         let mut findings = Vec::new();
@@ -105,14 +104,12 @@ impl SweepSummary {
     }
 
     /// The counts that have no field.
-    #[doc(hidden)]
     pub fn further(&self) -> Further {
         let row = self.exempt.iter().find(|exempt| exempt.invariant.is_empty());
         row.and_then(|row| serde_json::from_str(&row.reason).ok()).unwrap_or_default()
     }
 
     /// Adds to those counts.
-    #[doc(hidden)]
     pub fn add_further(&mut self, more: Further) {
         if more == Further::default() {
             return;
@@ -129,7 +126,6 @@ impl SweepSummary {
     }
 
     /// Notes that an earlier sweep had all its results.
-    #[doc(hidden)]
     pub const fn mark_reused(&mut self) {
         self.timing.jobs = 0;
     }
@@ -137,7 +133,6 @@ impl SweepSummary {
 
 impl Violated {
     /// Adds the known limit that caused the violation of the first seed to its message.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_known_limit(self, limit: &str) -> Self {
         let cause = known_limit_sentence(limit, Some(&self.invariant));
@@ -145,7 +140,6 @@ impl Violated {
     }
 
     /// Adds the sentence about a setting or a known limit to its message.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_cause(self, cause: &str) -> Self {
         Self { why: format!("{}; {cause}", self.why), ..self }
@@ -157,13 +151,11 @@ impl Violated {
     }
 
     /// That sentence, if the message has one.
-    #[doc(hidden)]
     pub fn cause(&self) -> Option<&str> {
         Some(self.why[self.end_of_message()?..].trim_start_matches("; "))
     }
 
     /// That sentence, if it is about a known limit.
-    #[doc(hidden)]
     pub fn known_limit(&self) -> Option<&str> {
         self.cause().filter(|cause| cause.starts_with(KNOWN_LIMIT))
     }
@@ -177,7 +169,6 @@ impl Violated {
 
 impl Replayed {
     /// The words with which the reason of a known failure begins.
-    #[doc(hidden)]
     pub const KNOWN_FAILURE: &'static str = "known failure";
 
     /// True if the run still violates its invariant, and has been accepted so.

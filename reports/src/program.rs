@@ -67,7 +67,6 @@ pub fn quoted(word: &str) -> String {
 }
 
 /// The path of a program on Windows, as the first word of a command.
-#[doc(hidden)]
 pub fn first_word(path: &str) -> String {
     Shell::of_caller().first_word(path)
 }

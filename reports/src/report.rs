@@ -141,7 +141,6 @@ impl Report {
     }
 
     /// The first invariant with an unexpected violation, or else with any.
-    #[doc(hidden)]
     pub fn first_violated(&self) -> Option<&'static str> {
         let unexpected = self.unexpected_violation().map(|(name, _)| name);
         unexpected.or_else(|| self.explained_violation().map(|(_, name)| name))
@@ -177,7 +176,6 @@ impl Report {
 
     /// The changed values and the mutant, if there are any.
     /// A value that is an object or a list is left to the command.
-    #[doc(hidden)]
     pub fn changes_text(&self) -> Option<String> {
         let brief = |change: &String| match change.split_once('=') {
             Some((path, json)) if json.starts_with(['{', '[']) => format!("changed {path}"),

@@ -1,5 +1,4 @@
-//! Runs for tests: a builder of traces, and a Raft split brain. Long because the run is written
-//! event by event.
+//! Runs for tests: a builder of traces, and a Raft split brain.
 
 use sim_engine::{
     Caption, Cell, Detail, Digest, DropCause, Duration, Ending, EventId, EventKind, FactView,

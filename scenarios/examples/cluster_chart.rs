@@ -8,7 +8,8 @@ use plotters::prelude::{
     BindKeyPoints, ChartBuilder, Color, DrawingArea, IntoDrawingArea, IntoLogRange, LineSeries,
     PathElement, RGBColor, SVGBackend, SeriesLabelPosition, WHITE,
 };
-use scenarios::{Scenario, prepare, run};
+use scenarios::registry::shipped;
+use scenarios::{prepare, run};
 use sim_engine::Recording;
 
 /// Node timeouts in seconds.
@@ -38,7 +39,7 @@ fn main() -> Result<()> {
 fn measure(size: u64, timeout: u64) -> Result<Point> {
     let sets =
         [format!("nodes.1.count={}", size - 1), format!("config.cluster.node_timeout={timeout}s")];
-    let scenario = Scenario::load("rcl-large-1000").and_then(|it| it.with_sets(&sets));
+    let scenario = shipped().load("rcl-large-1000").and_then(|it| it.with_sets(&sets));
     let prepared = scenario
         .and_then(|it| prepare(&it, "cluster", None))
         .map_err(|problem| problem.to_string())?;

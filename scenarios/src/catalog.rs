@@ -1,7 +1,7 @@
 //! The scenarios that are embedded in the program.
 
 #[doc(inline)]
-pub use partitura::run::CatalogEntry;
+pub use partitura::internal::run::CatalogEntry;
 
 /// All scenarios in the order of `partitura list`. A test compares the list with the directory.
 pub const ALL: &[CatalogEntry] = crate::family::SCENARIOS;
@@ -17,6 +17,7 @@ mod tests {
     use std::path::Path;
 
     use super::*;
+    use crate::registry::shipped;
 
     fn files() -> BTreeSet<(String, String)> {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("catalog");
@@ -43,7 +44,7 @@ mod tests {
     fn formatted_files_have_the_same_values() {
         for entry in ALL {
             let before: serde_json::Value = serde_json::from_str(entry.text).unwrap();
-            let text = partitura::document::compact(&before);
+            let text = partitura::internal::document::compact(&before);
             let after: serde_json::Value = serde_json::from_str(&text).unwrap();
             assert_eq!(after, before, "{}", entry.name);
         }
@@ -54,7 +55,7 @@ mod tests {
         let names: BTreeSet<_> = ALL.iter().map(|entry| entry.name).collect();
         assert_eq!(names.len(), ALL.len());
         for entry in ALL {
-            let scenario = crate::scenario::Scenario::load(entry.name).unwrap();
+            let scenario = shipped().load(entry.name).unwrap();
             assert_eq!((scenario.family(), scenario.name()), (entry.family, entry.name));
         }
     }

@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use partitura::check::read;
-use partitura::document::{Document, Path, Problem};
-use partitura::file::{Lang, table};
+use partitura::Scenario;
+use partitura::internal::check::read;
+use partitura::internal::document::{Document, Path, Problem};
+use partitura::internal::file::{Lang, table};
 use reports::lang::{self, Language, Scope, Table, Translator};
 use reports::sort::Sort;
 use serde_json::Value;
 
 use crate::family::FAMILIES;
-use crate::scenario::Scenario;
 
 /// The files whose texts all families share.
 const GENERAL: [(&str, &str); 4] = [
@@ -145,15 +145,5 @@ fn names(value: &Value) -> BTreeSet<String> {
             fields.flat_map(|(_, value)| names(value)).collect()
         }
         Value::Null | Value::Bool(_) | Value::Number(_) => BTreeSet::new(),
-    }
-}
-
-impl Scenario {
-    /// The texts of its file that people read: title, lesson, captions and the titles of charts.
-    pub fn texts(&self) -> impl Iterator<Item = &str> {
-        let captions = self.file.steps.iter().filter_map(|step| step.say.as_deref());
-        let charts = self.file.charts.iter().map(|chart| chart.title.as_str());
-        let of_figure = self.file.figure_texts();
-        [self.title(), self.lesson()].into_iter().chain(captions).chain(of_figure).chain(charts)
     }
 }

@@ -1,21 +1,19 @@
 //! The program `partitura`: the catalog of scenarios, the shipped protocols, comparisons with real
 //! systems, and the command line.
 //!
-//! ```text
-//! Scenario::load ──> prepare ──> run(seed) ──> judged Run ──> reports
-//! ```
-//!
-//! A [`Scenario`] is a typed file. [`prepare`] types and checks one of its systems with the types
-//! of the protocol, once; [`run()`] then executes any number of seeds. To test a protocol of your
-//! own, the smaller crate [`partitura`] is enough.
+//! To build a program with protocols of your own, call `cli::main_with` with an
+//! [`Entry`](registry::Entry) for each of them. Everything else in this crate is internal, and can
+//! change in any release. To test a protocol, the smaller crate [`partitura`] is enough.
 #![cfg_attr(
     not(feature = "cli"),
     allow(dead_code, unused_imports, reason = "only the command line uses the rest")
 )]
 
+#[doc(hidden)]
 pub mod catalog;
 #[cfg(feature = "cli")]
 pub mod cli;
+#[doc(hidden)]
 pub mod client_history;
 mod compare;
 mod conform;
@@ -27,16 +25,17 @@ mod lang;
 #[cfg(feature = "cli")]
 mod program_line;
 pub mod registry;
-mod scenario;
+#[doc(hidden)]
 pub mod what_if;
 mod workloads;
 
-pub use compare::{Sampled, charts, compared, measure, sample};
-pub use lang::Translations;
-#[doc(inline)]
-pub use partitura::document::{Part, Path, Position, Problem};
-#[doc(inline)]
-pub use partitura::file::Lang;
-#[doc(inline)]
-pub use partitura::run::{Expectation, Prepared, Run, judge, report, run};
-pub use scenario::{Randomized, Scenario, concrete, prepare, randomized, schema};
+// For the tests and the examples of this package.
+#[doc(hidden)]
+pub use {
+    compare::{Sampled, charts, compared, measure, sample},
+    lang::Translations,
+    partitura::internal::failure::concrete,
+    partitura::internal::file::Lang,
+    partitura::internal::run::{Prepared, Randomized, Run, prepare, randomized, report, run},
+    partitura::{Problem, Scenario},
+};

@@ -1,6 +1,6 @@
 //! A program with its arguments, for people who decide whether to run it.
 
-use partitura::output::command::quoted;
+use partitura::internal::output::command::quoted;
 
 /// Quotes the words for a shell. Characters that could hide a part of the line are escaped.
 pub(crate) fn program_line<'w>(words: impl Iterator<Item = &'w str>) -> String {

@@ -10,6 +10,7 @@ use crate::family::PROTOCOLS;
 
 /// Every protocol, in the order of lists: Raft, then the others as the course has them. Those of
 /// examples come last.
+#[doc(hidden)]
 pub static ALL: LazyLock<Vec<Entry>> = LazyLock::new(|| {
     // A name that several protocols have is explained with the first one.
     let (mut all, others): (Vec<Entry>, Vec<Entry>) =
@@ -27,6 +28,7 @@ pub static ALL: LazyLock<Vec<Entry>> = LazyLock::new(|| {
 static ADDED: OnceLock<Vec<Entry>> = OnceLock::new();
 
 /// The protocols of [`ALL`] and the scenarios of the catalog.
+#[doc(hidden)]
 pub fn shipped() -> &'static Registry {
     // A page brings its scenario: the catalog would only enlarge the engine of the player.
     const CATALOG: &[catalog::CatalogEntry] = if cfg!(player_engine) { &[] } else { catalog::ALL };
@@ -69,6 +71,7 @@ pub(crate) fn runs_in_browser(name: &str) -> bool {
 }
 
 /// The protocol called `name`.
+#[doc(hidden)]
 pub fn find(name: &str) -> Option<&'static Entry> {
     ALL.iter().find(|entry| entry.name == name)
 }

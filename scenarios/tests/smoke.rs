@@ -9,7 +9,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use folder::Folder;
-use scenarios::{Scenario, catalog};
+use scenarios::catalog;
+use scenarios::registry::shipped;
 
 /// A run that violates `current-term-commit`.
 const FAILING: &str = "raft-figure8-indirect-commit --mutant commit-old-term";
@@ -89,7 +90,7 @@ fn the_first_scenario_of_each_family_has_its_digest_and_a_figure() {
     let folder = Folder::new("smoke-families");
     let mut families = BTreeSet::new();
     for entry in catalog::ALL {
-        let scenario = Scenario::load(entry.name).unwrap();
+        let scenario = shipped().load(entry.name).unwrap();
         if scenario.is_slow() || !families.insert(entry.family) {
             continue;
         }

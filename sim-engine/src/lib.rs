@@ -4,6 +4,9 @@
 //! nodes, which are state machines, through a simulated network and a list of faults. It checks
 //! invariants and records a trace that can be replayed and drawn.
 //!
+//! This crate is internal and can change in any release. To model a protocol, use the names that
+//! `partitura::sim_engine` re-exports.
+//!
 //! # Overview
 //!
 //! - [`Node`] is the trait that a protocol implements: an [`Event`] in, an ordered list of
@@ -33,8 +36,6 @@
 
 mod compat;
 mod conditions;
-#[doc(hidden)]
-mod deprecated;
 mod engine;
 mod fixed_point;
 mod id;
@@ -48,17 +49,10 @@ mod time;
 mod trace;
 #[doc(hidden)]
 pub mod vec_map;
-#[doc(hidden)]
 pub mod verdict;
 
 pub use conditions::{Delay, DiskSpec, Link};
-#[doc(hidden)]
-pub use deprecated::*;
 pub use engine::Simulation;
-#[doc(hidden)]
-pub use vec_map::VecMap;
-// These serve the search of the crate `partitura`, and can change in any release.
-#[doc(hidden)]
 pub use engine::{Branch, BranchEnd};
 pub use id::{EventId, NodeId, OpId, Ticket};
 pub use network::{Filter, FilterAction, Room, RoomLink, Topology};
@@ -74,16 +68,14 @@ pub use protocol::node::{
     Outage, Payload, Port, Released, Reply, Role, RoleClass, Row, Span, Standing, StepContext,
     Timer, TimerSetting, TimerSlot, Tone, Topics, Variables, Wait, WaitKind,
 };
-#[doc(hidden)]
 pub use protocol::node::{
     Epilogue, EpilogueNotes, HoldUntil, Interception, Interference, Occasion, OccasionKind,
     Question, RunOptions, StepOptions,
 };
 pub use protocol::{
     EdgeBy, Exemption, Extras, InvariantInfo, InvariantKind, Limit, MutantClass, MutantInfo,
-    Protocol, Recorded, RecordedEdge, RecordedNode, RecordedOption, Replay, SURVIVED, Scale,
-    Setting, SetupError, SetupPart, Spelling, Spellings, StoryEvent, Strict, Unit, UsualStory,
-    embedding as embed,
+    Protocol, Recorded, RecordedEdge, RecordedNode, Replay, SURVIVED, Setting, SetupError,
+    SetupPart, Spelling, Spellings, StoryEvent, Strict, Unit, UsualStory, embedding as embed,
 };
 pub use rate::PerMillion;
 pub use rng::{Rng, RngPurpose};
@@ -100,3 +92,4 @@ pub use trace::{
     NodePart, Outcome, Recording, SelectorMatch, Status, Stopped, Trace, TraceEvent, Turmoil,
     ViolationRecord,
 };
+pub use vec_map::VecMap;

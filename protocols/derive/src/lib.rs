@@ -5,10 +5,8 @@
 //! the field of a variant such as `Vote(VoteReply)` is called `it`. Fields are references. An
 //! attribute on the enum has the defaults of all variants.
 //!
-//! A macro cannot name the crate that exports it, so each derive has three names. The code of
-//! `Fact` refers to `sim_engine`, and to `protocols::kit` if it needs the kit. That module
-//! exports `KitFact` as `Fact`, and `partitura::kit` exports `PartituraFact`. Their code refers to
-//! the exporting module alone, so one dependency is enough.
+//! A macro cannot name the crate that exports it, so each derive has two names. The code of `Fact`
+//! refers to `partitura::kit`, and the code of `KitFact` to the kit of the built-in protocols.
 
 mod fact;
 mod message;
@@ -17,7 +15,6 @@ mod timer;
 mod variant;
 
 use proc_macro::TokenStream;
-use proc_macro2::TokenTree;
 use quote::quote;
 use syn::DeriveInput;
 
@@ -42,7 +39,7 @@ use syn::DeriveInput;
 /// `names("a", "b")` or `names = Other::NAMES` lists them.
 #[proc_macro_derive(Fact, attributes(fact))]
 pub fn derive_fact(input: TokenStream) -> TokenStream {
-    expand(fact::derive, input, Exporter::Direct)
+    expand(fact::derive, input, Exporter::Partitura)
 }
 
 /// Derives `sim_engine::Payload`, `Display` and the constant `KINDS` for an enum.
@@ -63,7 +60,7 @@ pub fn derive_fact(input: TokenStream) -> TokenStream {
 /// `kit::ClientMessage`; the label of these variants is their content.
 #[proc_macro_derive(Message, attributes(message))]
 pub fn derive_message(input: TokenStream) -> TokenStream {
-    expand(message::derive, input, Exporter::Direct)
+    expand(message::derive, input, Exporter::Partitura)
 }
 
 /// Derives `sim_engine::Timer` and the constant `NAMES` for an enum.
@@ -82,7 +79,7 @@ pub fn derive_message(input: TokenStream) -> TokenStream {
 /// settings. It gets the method `wait(self, config)`, which `kit::Service::wait` can call.
 #[proc_macro_derive(Timer, attributes(timer))]
 pub fn derive_timer(input: TokenStream) -> TokenStream {
-    expand(timer::derive, input, Exporter::Direct)
+    expand(timer::derive, input, Exporter::Partitura)
 }
 
 /// Derives `Default`, the range checks and the tables of a protocol for a struct of settings.
@@ -121,33 +118,29 @@ pub fn derive_timer(input: TokenStream) -> TokenStream {
 /// | `SETTINGS` | `Protocol::SETTINGS` | a field has `random` or `fixed`; then all need one |
 #[proc_macro_derive(Settings, attributes(setting, spelling))]
 pub fn derive_settings(input: TokenStream) -> TokenStream {
-    expand(setting::derive, input, Exporter::Direct)
+    expand(setting::derive, input, Exporter::Partitura)
 }
 
-/// Defines a derive for a crate that re-exports it. Its attribute has the name of its module.
+/// Defines a derive for the built-in protocols. Its attribute has the name of its module.
 macro_rules! reexported {
-    ($function:ident: $name:ident, $module:ident $(+ $other:ident)?, $exporter:ident) => {
-        /// The derive of the same name without the prefix, for a crate that re-exports it.
+    ($function:ident: $name:ident, $module:ident $(+ $other:ident)?) => {
+        /// The derive of the same name without the prefix, for the built-in protocols.
+        #[doc(hidden)]
         #[proc_macro_derive($name, attributes($module $(, $other)?))]
         pub fn $function(input: TokenStream) -> TokenStream {
-            expand($module::derive, input, Exporter::$exporter)
+            expand($module::derive, input, Exporter::Protocols)
         }
     };
 }
 
-reexported!(kit_fact: KitFact, fact, Protocols);
-reexported!(kit_message: KitMessage, message, Protocols);
-reexported!(kit_settings: KitSettings, setting + spelling, Protocols);
-reexported!(kit_timer: KitTimer, timer, Protocols);
-reexported!(partitura_fact: PartituraFact, fact, Partitura);
-reexported!(partitura_message: PartituraMessage, message, Partitura);
-reexported!(partitura_settings: PartituraSettings, setting + spelling, Partitura);
-reexported!(partitura_timer: PartituraTimer, timer, Partitura);
+reexported!(kit_fact: KitFact, fact);
+reexported!(kit_message: KitMessage, message);
+reexported!(kit_settings: KitSettings, setting + spelling);
+reexported!(kit_timer: KitTimer, timer);
 
 /// The crate from which the user has imported a derive.
 #[derive(Clone, Copy)]
 enum Exporter {
-    Direct,
     Protocols,
     Partitura,
 }
@@ -163,20 +156,8 @@ fn expand(derive: Derive, input: TokenStream, exporter: Exporter) -> TokenStream
         Err(error) => return error.into_compile_error().into(),
     };
     let imports = match exporter {
-        Exporter::Direct if uses_kit(implementations.clone()) => {
-            quote!(::sim_engine as __engine, ::protocols::kit as __kit)
-        }
-        Exporter::Direct => quote!(::sim_engine as __engine),
         Exporter::Protocols => quote!(::protocols::kit::{self as __kit, __engine}),
         Exporter::Partitura => quote!(::partitura::kit::{self as __kit, __engine}),
     };
     quote!(#named_type const _: () = { use {#imports}; #implementations };).into()
-}
-
-fn uses_kit(code: proc_macro2::TokenStream) -> bool {
-    code.into_iter().any(|token| match token {
-        TokenTree::Ident(name) => name == "__kit",
-        TokenTree::Group(group) => uses_kit(group.stream()),
-        TokenTree::Punct(_) | TokenTree::Literal(_) => false,
-    })
 }

@@ -51,12 +51,12 @@ pub use invariants::{
     RequestsAnswered, StateMachineSafety, boxed, bug, client_history, conditional,
     connection_fault, copyable, copyable_fact, copyable_recovery, each_fact, each_recovery,
     impairment, lasting_loss, left_behind, liveness, lost_contact, node_fault, outside_disturbance,
-    partial_connection, remaining, reply_limit, round_trip, safety, slow_operations, too_many_lost,
-    too_slow, unsettled, with_clients,
+    partial_connection, remaining, reply_limit, round_trip, safety, too_many_lost, too_slow,
+    unsettled, with_clients,
 };
 pub use lease::LeaseTerm;
 pub use log::{Entry, Log, LogStart};
-pub use numbers::{check_count, check_interval, sample, to_u64, uniform_hash, wrapped};
+pub use numbers::{check_interval, sample, to_u64, uniform_hash, wrapped};
 pub use request::{
     APPEND, Answer, CAS, ClientMessage, ClientTimer, ClientTimers, INCREMENT, LOCKS, Only, READ,
     Request, RequestId, Response, TRANSFER, WRITE, message_bytes,
@@ -68,7 +68,7 @@ pub use script::{script_node, script_nodes, script_nodes_with};
 pub use service::{Cx, EventOf, Out, Service, ServiceNode};
 pub use setup::{check_clients, of_kind, only_node};
 #[doc(hidden)]
-pub use small_quorums::{small_quorums, with_quorum_sizes};
+pub use small_quorums::with_quorum_sizes;
 pub use store::{Machine, REFUSALS, Record, Sessions, StateDigest, Store};
 pub use waits::{lack_of_voters, name_setting, wait_for_connection, wait_for_reply, wait_to_retry};
 

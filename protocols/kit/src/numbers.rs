@@ -4,7 +4,7 @@ use std::hash::Hash;
 
 use sim_engine::{DigestHasher, Duration, Node, StepContext};
 
-use super::settings::{check_positive, check_range};
+use super::settings::check_positive;
 
 /// Returns a uniformly distributed hash.
 pub fn uniform_hash(value: impl Hash) -> u64 {
@@ -31,11 +31,6 @@ pub fn sample<N: Node, T>(cx: &mut StepContext<'_, N>, mut items: Vec<T>, n: usi
     let n = n.min(items.len());
     let draw = |_| items.swap_remove(wrapped(cx.choose(to_u64(items.len())), items.len()));
     (0..n).map(draw).collect()
-}
-
-/// Checks that a setting is between 1 and `max`.
-pub fn check_count(name: &str, value: u16, max: u16) -> Result<(), String> {
-    check_range(name, Some(value), &(1..=max))
 }
 
 /// Checks that a setting is absent or greater than 0.

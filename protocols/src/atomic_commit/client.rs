@@ -4,7 +4,7 @@ use sim_engine::{Ending, Event, Key, NodeId, Operation, Reply};
 
 use super::config::LATE_NOTICE;
 use super::directory::Directory;
-use super::message::{Message, Verdict};
+use super::message::{Message, TxnResult};
 use super::mutants::KEEPS_INCARNATION;
 use super::roles::CommitRole;
 use super::{Cx, Out, Server};
@@ -77,16 +77,16 @@ impl Router<Server> for Contacts {
                 self.incarnation_known = self.incarnation_known.max(incarnation);
                 (op, result)
             }
-            Message::Value { op, value } => (op, Verdict::Committed(value)),
+            Message::Value { op, value } => (op, TxnResult::Committed(value)),
             _ => return Next::Wait,
         };
         let Some(pending) = pending.filter(|it| it.op == op) else { return Next::Wait };
         Next::Finish(match (result, pending.request.operation) {
-            (Verdict::Committed(value), Operation::Read { .. } | Operation::Increment { .. }) => {
+            (TxnResult::Committed(value), Operation::Read { .. } | Operation::Increment { .. }) => {
                 Ending::Ok(Reply::Value(value))
             }
-            (Verdict::Committed(_), _) => Ending::Ok(Reply::Done),
-            (Verdict::Aborted(why), _) => Ending::Failed(why),
+            (TxnResult::Committed(_), _) => Ending::Ok(Reply::Done),
+            (TxnResult::Aborted(why), _) => Ending::Failed(why),
         })
     }
 }

@@ -19,7 +19,7 @@ pub enum Message {
     Begin { op: OpId, operation: Operation, incarnation: u32 },
     /// The outcome of a transaction, for the client, with the incarnation of the coordinator.
     #[message(label = result.label())]
-    Outcome { op: OpId, result: Verdict, incarnation: u32 },
+    Outcome { op: OpId, result: TxnResult, incarnation: u32 },
     /// A client reads one key.
     #[message(label = "read {key}")]
     Read { op: OpId, key: Key },
@@ -90,7 +90,7 @@ pub(super) const RESTARTED: &str = "the coordinator restarted";
 
 /// The outcome of a transaction for its client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Verdict {
+pub enum TxnResult {
     /// Committed, with the value that was read or written.
     Committed(Option<i64>),
     /// Aborted, with the reason.
@@ -148,7 +148,7 @@ fn bytes(plan: &Plan) -> u32 {
     message_bytes(32, plan.branches.len(), 32)
 }
 
-impl Verdict {
+impl TxnResult {
     fn label(self) -> String {
         match self {
             Self::Committed(value) => value.map_or_else(|| "ok".to_owned(), |it| it.to_string()),

@@ -114,8 +114,6 @@
 mod client;
 mod config;
 mod coordinator;
-#[doc(hidden)]
-mod deprecated;
 mod details;
 mod directory;
 mod evidence;
@@ -133,27 +131,19 @@ mod state;
 mod stories;
 mod view;
 
-#[doc(hidden)]
 pub use client::Contacts;
 pub use config::{Config, Heuristic, LockPhase, Phases, Presumption, Variant};
 pub use coordinator::Coordinator;
-#[doc(hidden)]
 pub use coordinator::{ActiveTxn, Phase};
-#[doc(hidden)]
-pub use deprecated::*;
-#[doc(hidden)]
 pub use directory::Directory;
 pub use facts::{Fact, Reason, Source};
-pub use message::{Message, State, Verdict, Vote};
+pub use message::{Message, State, TxnResult, Vote};
 pub use participant::Participant;
-#[doc(hidden)]
 pub use participant::{Doubt as Waiting, PendingTxn};
-#[doc(hidden)]
 pub use resolution::{Inquiry, Resolution};
 pub use roles::{
     Administration, Alarm, ClientSettings, CommitRole, CoordinatorSettings, ParticipantSettings,
 };
-#[doc(hidden)]
 pub use state::{
     Action, AtMostTwo, Branch, Change, Doubt, LastPerClient, Lock, Locks, Open, Outcomes, Plan,
     PreDecision, Prepared, RecordKind, Stage, TxnMap, Waiter, Waits,

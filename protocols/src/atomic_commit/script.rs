@@ -4,7 +4,7 @@ use sim_engine::script::{Scripted, ScriptedNodes};
 use sim_engine::{Node, NodeList, Payload};
 
 use super::config::{Config, Phases, Presumption, Variant};
-use super::message::{Message, State, Verdict, Vote};
+use super::message::{Message, State, TxnResult, Vote};
 use super::roles::{ClientSettings, CommitRole, CoordinatorSettings, ParticipantSettings};
 use super::{CommitNode, Server, ThreePhaseCommit, TwoPhaseCommit};
 use crate::atomic_commit::state::Log;
@@ -91,8 +91,8 @@ fn message_text(message: &Message) -> String {
     let rest = match message {
         Message::Begin { op, operation, .. } => format!("T{} {operation}", op.0 + 1),
         Message::Outcome { op, result, .. } => match result {
-            Verdict::Committed(_) => format!("T{} committed", op.0 + 1),
-            Verdict::Aborted(why) => format!("T{} aborted: {why}", op.0 + 1),
+            TxnResult::Committed(_) => format!("T{} committed", op.0 + 1),
+            TxnResult::Aborted(why) => format!("T{} aborted: {why}", op.0 + 1),
         },
         Message::Read { key, .. } => key.to_string(),
         Message::Value { value, .. } => {

@@ -14,7 +14,6 @@ const KINDS: &[&str] = &[
 pub(super) const CONSUL: Recorded = Recorded {
     system: "consul",
     settings: &[],
-    options: &[],
     // Roles depend on the recording.
     member: "",
     client: "",

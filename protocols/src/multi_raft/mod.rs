@@ -50,8 +50,6 @@
 mod admin;
 mod client;
 mod config;
-#[doc(hidden)]
-mod deprecated;
 mod durable;
 mod facts;
 mod group;
@@ -66,11 +64,8 @@ mod server;
 mod standing;
 
 pub use admin::Admin;
-#[doc(hidden)]
 pub use client::RouteCache;
 pub use config::MultiRaftConfig;
-#[doc(hidden)]
-pub use deprecated::*;
 pub use durable::{Delta, Durable, Initial};
 pub use facts::Fact;
 pub use map::{GROUPS_MAX, GroupId, GroupSet, PartitionMap, Range};

@@ -52,8 +52,6 @@
 
 mod admin;
 mod config;
-#[doc(hidden)]
-mod deprecated;
 pub(crate) mod facts;
 pub(crate) mod invariants;
 pub(crate) mod known_limits;
@@ -74,22 +72,18 @@ pub(crate) use crate::kit::REFUSALS;
 pub use crate::kit::{Machine, Record};
 pub use admin::Admin;
 pub use config::{Profile, RaftConfig, Reads};
-#[doc(hidden)]
-pub use deprecated::*;
 pub use facts::{EtcdFact, Fact, LogEnd, StepDown, TransferPhase, Upkeep, VoteDecision};
 pub use message::{
     AppendReply, AppendRequest, AppendResult, Heartbeat, HeartbeatReply, Message, ReadId,
     VoteReply, VoteRequest,
 };
 pub use roles::{Alarm, ClientSettings, RaftRole};
-#[doc(hidden)]
 pub use server::{
     ClientReads, Configs, Leadership, Progress, ProgressState, ReadQueue, ReadRequest, Requester,
     Votes,
 };
 pub use server::{Role, Server};
 pub use state::{Change, Delta, Durable, Entry, Initial, Log, Membership, Payload, Snapshot};
-#[doc(hidden)]
 pub use state::{
     Chunk, ChunkReply, Incoming, LogStart, Tally, VoterCount, majority_index, majority_tally,
 };

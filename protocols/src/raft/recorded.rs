@@ -7,7 +7,6 @@ use sim_engine::{Recorded, RecordedEdge};
 pub(super) const ETCD: Recorded = Recorded {
     system: "etcd",
     settings: &[("profile", r#""etcd""#)],
-    options: &[],
     member: r#"{"server": {}}"#,
     client: r#"{"client": {
         "contact": "{contact}", "retry": "{retry}", "give_up": "{give_up}",

@@ -63,13 +63,11 @@ mod router;
 pub mod sentinel;
 mod server;
 mod spellings;
-#[doc(hidden)]
 pub mod state;
 mod stories;
 mod waits;
 
 pub use admin::Admin;
-#[doc(hidden)]
 pub use client::SingleConnection;
 pub use cluster::{Member, RedisCluster};
 pub use config::{AppendFsync, Overrides, RedisConfig, SaveRules, SentinelConfig};
@@ -78,11 +76,9 @@ pub use facts::Fact;
 pub use message::Message;
 pub use process::ProcessFact;
 pub use roles::{ClientSettings, Port, RedisRole, SentinelSettings, ServerSettings, Timer, Wait};
-#[doc(hidden)]
 pub use router::Connections;
 pub use sentinel::{RedisSentinel, Sentinel};
 pub use server::Server;
-#[doc(hidden)]
 pub use server::{Caller, LinkState, MasterLink, Replica};
 
 use std::sync::Arc;

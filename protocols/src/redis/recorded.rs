@@ -7,7 +7,6 @@ use sim_engine::{EdgeBy, Recorded, RecordedEdge, RecordedNode, Replay};
 pub(super) const REPLICATION: Recorded = Recorded {
     system: "redis",
     settings: &[("repl_diskless_sync_delay", r#""0s""#)],
-    options: &[],
     member: r#"{"server": {}}"#,
     client: "",
     disk: "{}",

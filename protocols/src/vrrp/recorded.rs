@@ -9,7 +9,6 @@ use super::message::Fact;
 pub(super) const KEEPALIVED: Recorded = Recorded {
     system: "keepalived",
     settings: &[],
-    options: &[],
     // Roles depend on the recording.
     member: "",
     client: "",

@@ -61,21 +61,18 @@ mod topics;
 mod waits;
 
 pub use admin::Command;
-#[doc(hidden)]
 pub use client::Connector;
 pub(crate) use config::{LEFT_OUT, longest_session, session_bound, shortest_session};
 pub use config::{SyncPolicy, ZabConfig};
 pub use facts::Fact;
 pub use message::{Message, Notification, PeerState, Sync, Vote};
 pub use roles::{Alarm, ClientSettings, Ensemble, Port, Reconnect, ZabRole};
-#[doc(hidden)]
 pub use server::{
     Clients, Connection, Election, Handler, HandlerStage, Leader, Learner, Peers, Sessions,
     Snapshots,
 };
 pub use server::{Phase, Role, Server};
 pub use state::{Call, Delta, Durable, Initial, Outcome, Path, Zxid};
-#[doc(hidden)]
 pub use state::{
     Change, CommittedLog, Entry, Log, Session, Snapshot, SyncDecision, SyncKind, Tree, Txn, Watch,
     WatchKind, Watched, Znode, decide,

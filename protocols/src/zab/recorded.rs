@@ -6,7 +6,6 @@ use sim_engine::{EdgeBy, Recorded, RecordedEdge};
 pub(super) const ZOOKEEPER: Recorded = Recorded {
     system: "zookeeper",
     settings: &[("listen_delay", r#""40ms""#)],
-    options: &[],
     member: r#"{"server": {}}"#,
     // Clients and disks depend on the recording.
     client: "",

@@ -30,7 +30,6 @@ pub struct ClientSettings {
     /// Stay with `contact`: connect to no other server.
     pub keeps_contact: bool,
     /// Try `contact` only once, also while the ensemble starts. The registry does so.
-    #[doc(hidden)]
     #[serde(skip)]
     pub leaves_contact: bool,
     /// Time until the client gives up; default: the setting of the system.

@@ -113,7 +113,6 @@ impl Declared {
     }
 
     /// The range of a bar chart in one sentence, for the terminal.
-    #[doc(hidden)]
     pub fn result(&self) -> Option<String> {
         if self.shape != Shape::Bar {
             return None;

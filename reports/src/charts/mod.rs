@@ -6,7 +6,6 @@ mod failovers;
 mod outages;
 mod plot;
 mod scale;
-#[doc(hidden)]
 pub mod values;
 
 pub use declared::{Declared, Points, Shape};

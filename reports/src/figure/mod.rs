@@ -59,9 +59,7 @@ mod tables;
 mod tests;
 
 pub use crate::preset::{Detail, Options, Preset, Theme};
-#[doc(hidden)]
 pub use crate::story::selection::CAPTION_EVENTS;
-#[doc(hidden)]
 pub use block::{Block, BlockCaption, Misfits, PLAIN_TABLE};
 
 use sim_engine::NodeId;

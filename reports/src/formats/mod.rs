@@ -45,10 +45,8 @@ mod trace_jsonl;
 pub use causes_dot::causes_dot;
 pub use facts::facts;
 pub use jepsen::jepsen;
-#[doc(hidden)]
 pub use lesson::LessonText;
 pub use outcome_json::{OutcomeJson, outcome_json};
-#[doc(hidden)]
 pub use reasons::{NamedWait, OutageReason, forget_setting, named_waits, outage_reasons};
 pub use terminal::{terminal, terminal_of_lesson, terminal_with};
 pub use topology_dot::topology_dot;

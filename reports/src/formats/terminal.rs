@@ -39,7 +39,6 @@ pub fn terminal_with(report: &Report, story: &Story, styled: bool) -> String {
 }
 
 /// Like [`terminal_with`], with the ending of a lesson.
-#[doc(hidden)]
 pub fn terminal_of_lesson(
     report: &Report,
     story: &Story,

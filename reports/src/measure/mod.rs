@@ -17,7 +17,6 @@ pub(crate) use holders::Holders;
 pub use leaders::{Failover, Leadership};
 pub(crate) use leaders::{is_cut_off, separates};
 pub(crate) use listings::{Listings, Lookups, Registration, Seen};
-#[doc(hidden)]
 pub use reads::stale_keys;
 pub(crate) use reads::stale_replies;
 pub use writes::{ClientWrites, Period, WriteState};

@@ -13,7 +13,6 @@ use crate::words;
 const SHARE_DIVISOR: u64 = 10;
 
 /// The most important difference: in the verdicts, in the outages, or in the last leaders.
-#[doc(hidden)]
 pub fn difference(original: &Report, changed: &Report) -> String {
     let sentence = of_verdicts(original, changed)
         .or_else(|| of_outages(original, changed))

@@ -20,18 +20,16 @@ mod sweep;
 
 pub use difference::difference;
 pub use gallery::{Exhibit, gallery};
-#[doc(hidden)]
 pub use sweep::with_chart_of_values;
 pub use sweep::{ShownFailure, SweepPictures, sweep_page};
-#[doc(hidden)]
 pub use {
     book::book,
     gallery::{captions_in_text, figure_in_text, player_path},
     live::{guarantees, live_json, service},
     page::page,
     questions::asked,
-    shared::{Link, Place, course_player, figure_and_player, gallery_player, laboratory_page},
-    site::{Chapter, GalleryEntry, Lesson, Site, gallery_files},
+    shared::{Link, Place, course_player, figure_and_player, laboratory_page},
+    site::{Chapter, Lesson, Site},
     sweep::html::prose,
 };
 
@@ -114,7 +112,7 @@ pub fn html(report: &Report) -> String {
     if let Some(contrast) = &report.contrast {
         reports.insert(usize::from(!contrast.comes_first), &contrast.report);
     }
-    page_of(report, &runs_json(&reports))
+    page_of(report, &runs_json(&reports, &[]))
 }
 
 /// The player of a run that is drawn already.
@@ -130,7 +128,6 @@ fn page_of(report: &Report, runs_json: &str) -> String {
 }
 
 /// The laboratory as one page that needs no other file. `data` is `LabData` of `web/types.d.ts`.
-#[doc(hidden)]
 pub fn single_laboratory(data: &str, engine: &[u8]) -> String {
     let data = laboratory_data(data);
     let engine = engine_script(engine);
@@ -193,14 +190,9 @@ pub fn engine_script(engine: &[u8]) -> String {
     format!("var ENGINE = \"{}\";", BASE64_STANDARD.encode(engine))
 }
 
-/// What the player shows of one or two runs.
-pub fn runs_json(reports: &[&Report]) -> String {
-    runs_json_with_lanes(reports, &[])
-}
-
-/// The same with lanes in this order, which must contain all nodes that are not clients.
-#[doc(hidden)]
-pub fn runs_json_with_lanes(reports: &[&Report], lanes: &[NodeId]) -> String {
+/// What the player shows of one or two runs. `lanes` sets the order of their lanes, and is either
+/// empty or contains all nodes that are not clients.
+pub fn runs_json(reports: &[&Report], lanes: &[NodeId]) -> String {
     let is_narrow = reports.len() > 1 || reports.iter().any(|run| run.preset == Preset::Readme);
     let preset = if is_narrow { Preset::Readme } else { Preset::Figure };
     let figures = figure::side_by_side(reports, preset, lanes);

@@ -81,12 +81,8 @@ impl Place {
     }
 }
 
-/// The player of a run, for a page two folders below the files of its gallery.
-pub fn gallery_player(report: &Report) -> String {
-    course_player(report, &Place::default())
-}
-
-/// The same player with the links of its place.
+/// The player of a run with the links of its place, for a page two folders below the files of its
+/// gallery.
 pub fn course_player(report: &Report, place: &Place) -> String {
     let figure = figure::side_by_side(&[report], Preset::Figure, &[]).concat();
     let story = Story::of(report);

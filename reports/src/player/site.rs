@@ -306,38 +306,12 @@ fn link_with(attributes: &str, Link { path, title }: &Link) -> String {
     format!("<a{attributes} href=\"{}\">{}</a>\n", escaped(path), escaped(title))
 }
 
-/// An exhibit with its chapter.
-#[derive(Clone, Debug)]
-pub struct GalleryEntry {
-    /// What the page of the chapter shows. Its group is the title of the chapter.
-    pub exhibit: Exhibit,
-    /// The file name of the chapter's page, without extension.
-    pub chapter: String,
-    /// Not used.
-    pub other_title: String,
-    /// Not used.
-    pub keywords: Vec<String>,
-}
-
-/// The files of a [`Site`] that has only figures. The entries of a chapter must be adjacent.
-pub fn gallery_files(entries: &[GalleryEntry]) -> Vec<(String, String)> {
-    let lesson = |it: &GalleryEntry| Lesson { exhibit: it.exhibit.clone(), questions: Vec::new() };
-    let chapter = |own: &[GalleryEntry]| Chapter {
-        name: own[0].chapter.clone(),
-        title: own[0].exhibit.group.clone(),
-        lessons: own.iter().map(lesson).collect(),
-        ..Chapter::default()
-    };
-    let chapters = entries.chunk_by(|a, b| a.chapter == b.chapter).map(chapter).collect();
-    Site { chapters, ..Site::default() }.files()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn entry(chapter: &str, name: &str, text: &str) -> GalleryEntry {
-        let exhibit = Exhibit {
+    fn exhibit(chapter: &str, name: &str, text: &str) -> Exhibit {
+        Exhibit {
             group: format!("About {chapter}{text}"),
             name: name.to_owned(),
             picture: "one/figure.svg".to_owned(),
@@ -345,19 +319,23 @@ mod tests {
             title: text.to_owned(),
             lesson: text.to_owned(),
             command: text.to_owned(),
-        };
-        GalleryEntry {
-            exhibit,
-            chapter: chapter.to_owned(),
-            other_title: String::new(),
-            keywords: Vec::new(),
+        }
+    }
+
+    fn chapter(name: &str, lessons: &[&str], text: &str) -> Chapter {
+        let lesson = |it: &&str| Lesson { exhibit: exhibit(name, it, text), questions: Vec::new() };
+        Chapter {
+            name: name.to_owned(),
+            title: format!("About {name}{text}"),
+            lessons: lessons.iter().map(lesson).collect(),
+            ..Chapter::default()
         }
     }
 
     #[test]
     fn each_chapter_has_a_page_that_the_index_links() {
-        let entries = [entry("raft", "a", ""), entry("raft", "a@b", ""), entry("zab", "c", "")];
-        let files = gallery_files(&entries);
+        let chapters = vec![chapter("raft", &["a", "a@b"], ""), chapter("zab", &["c"], "")];
+        let files = Site { chapters, ..Site::default() }.files();
         let paths: Vec<&str> = files.iter().map(|(path, _)| path.as_str()).collect();
         assert_eq!(paths, ["index.html", "raft.html", "zab.html", "player.js", "player.css"]);
         let index = &files[0].1;
@@ -369,7 +347,8 @@ mod tests {
 
     #[test]
     fn texts_stay_text() {
-        for (path, text) in gallery_files(&[entry("raft", "a", "\" onclick=\"x\"><blink>")]) {
+        let chapters = vec![chapter("raft", &["a"], "\" onclick=\"x\"><blink>")];
+        for (path, text) in (Site { chapters, ..Site::default() }).files() {
             assert!(!text.contains("<blink>") && !text.contains("onclick=\"x"), "{path}");
         }
     }

@@ -199,7 +199,6 @@ fn failures(out: &mut String, sweep: &SweepSummary) {
 
 impl SweepSummary {
     /// The violations that do not fail it, translated, for a line among many sweeps.
-    #[doc(hidden)]
     pub fn allowed_in_brief(&self) -> Vec<String> {
         const TAKEN: usize = 66;
         let present = allowed(self).into_iter().filter(|(_, all)| !all.is_empty());
@@ -211,7 +210,6 @@ impl SweepSummary {
     }
 
     /// The whole sweep in one translated line, without what fails it.
-    #[doc(hidden)]
     pub fn in_one_line(&self) -> String {
         let held = names(self, &|it| it.held > 0 && it.violated == 0).len();
         let idle = names(self, &|it| it.held + it.violated == 0).len();
@@ -221,13 +219,11 @@ impl SweepSummary {
     }
 
     /// The sentences of `unmet` as people read them.
-    #[doc(hidden)]
     pub fn plain_unmet(&self) -> Vec<String> {
         self.unmet.iter().map(|sentence| self.plainly(sentence)).collect()
     }
 
     /// The same for the notes. The faults without effect share the last one.
-    #[doc(hidden)]
     pub fn brief_notes(&self) -> Vec<String> {
         let mut notes = self.notes();
         let note_of = |kind: &str| Gap::IdleFault(kind.to_owned()).to_string();

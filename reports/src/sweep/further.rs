@@ -256,7 +256,6 @@ impl SweepSummary {
     }
 
     /// Adds to two of the further counts.
-    #[doc(hidden)]
     pub fn add_strict_and_excused(&mut self, strict_seeds: u64, excused_seeds: u64) {
         self.add_further(Further { strict_seeds, excused_seeds, ..Further::default() });
     }
@@ -278,7 +277,6 @@ impl SweepSummary {
     }
 
     /// What the random faults have amounted to; `None` without any.
-    #[doc(hidden)]
     pub fn hardness(&self) -> Option<String> {
         let Further { lasting_faults, overlapping_faults, new_leaders, searched_seeds, .. } =
             self.further();
@@ -318,7 +316,6 @@ impl SweepSummary {
     }
 
     /// The sentence about the seeds that have not recovered.
-    #[doc(hidden)]
     pub fn unrecovered_seeds(&self) -> Option<String> {
         let Overdue { seeds, longest_seed, longest_ms, why, .. } = self.further().unrecovered?;
         let run = count(self.seeds.run, "seed");

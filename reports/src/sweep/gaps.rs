@@ -114,13 +114,11 @@ impl SweepSummary {
 
     /// True if a seed has not recovered under the settings of the file. They guarantee nothing, but
     /// a bug would look the same. Drawn settings are meant to be too hard at times.
-    #[doc(hidden)]
     pub fn has_unjudged_failure(&self) -> bool {
         self.further().unrecovered.is_some() && !self.is_randomized()
     }
 
     /// True if an operation had to succeed, and neither a success nor a violation has occurred.
-    #[doc(hidden)]
     pub fn lacks_success(&self) -> bool {
         self.operations.ok == 0 && self.violated.is_empty() && self.further().needs_success
     }
@@ -130,13 +128,11 @@ impl SweepSummary {
     }
 
     /// The expected facts that no seed emitted.
-    #[doc(hidden)]
     pub fn unreached(&self) -> impl Iterator<Item = &String> {
         self.expect.reaches.iter().filter(|name| self.milestones.get(*name).is_none_or(|n| *n == 0))
     }
 
     /// What no seed has shown, the missed expectations first.
-    #[doc(hidden)]
     pub fn gaps(&self) -> Vec<Gap> {
         let mut gaps = Vec::new();
         for name in &self.expect.violates {

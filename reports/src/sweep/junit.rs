@@ -8,17 +8,10 @@ use super::summary::{InvariantTally, Judgment, Replayed, SweepSummary, replayed}
 use crate::program::quoted;
 
 /// The rows of failures as text, by the label of the sweep and the invariant.
-#[doc(hidden)]
 pub type FailureRows = BTreeMap<(String, String), String>;
 
-/// The JUnit report.
-pub fn junit(sweeps: &[SweepSummary]) -> String {
-    junit_with_rows(sweeps, &FailureRows::new())
-}
-
-/// The same with the rows of each failure below its commands.
-#[doc(hidden)]
-pub fn junit_with_rows(sweeps: &[SweepSummary], rows: &FailureRows) -> String {
+/// The JUnit report of sweeps. `rows` explains the failures that have been minimized.
+pub fn junit(sweeps: &[SweepSummary], rows: &FailureRows) -> String {
     let mut report = Report::new("partitura");
     if replayed(sweeps).next().is_some() {
         let mut suite = TestSuite::new("regressions");
@@ -155,6 +148,6 @@ mod tests {
         ];
         let [_, _, mut last] = sample::parts();
         last.unmet = vec!["`one-leader` was violated in no seed".to_owned()];
-        insta::assert_snapshot!(junit(&[sweep, last]));
+        insta::assert_snapshot!(junit(&[sweep, last], &FailureRows::new()));
     }
 }

@@ -161,7 +161,6 @@ impl LetThrough {
     }
 
     /// The same in the reader's language.
-    #[doc(hidden)]
     pub fn translated_clauses(&self) -> Vec<String> {
         self.clauses_in(&|text| translate(text).into_owned())
     }
@@ -196,7 +195,6 @@ impl LetThrough {
 
 impl SweepSummary {
     /// The counts of its seeds. The run with the seed of the file adds what only it has shown.
-    #[doc(hidden)]
     pub fn let_through(&self) -> LetThrough {
         let further = self.further();
         let mut sum = further.let_through;

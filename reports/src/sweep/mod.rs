@@ -19,18 +19,12 @@ mod text;
 mod unmet;
 
 pub use annotations::{annotations, markdown, notice};
-#[doc(hidden)]
 pub use brief::{at_most, brief, verdict_line};
 pub use chart::chart;
-#[doc(hidden)]
 pub use further::{Further, LongestOutage, Overdue, OwnRun, SeedCause, late_sentence};
-#[doc(hidden)]
 pub use gaps::Gap;
 pub use judged::Judged;
-pub use junit::junit;
-#[doc(hidden)]
-pub use junit::{FailureRows, junit_with_rows};
-#[doc(hidden)]
+pub use junit::{FailureRows, junit};
 pub use let_through::LetThrough;
 pub use merge::append;
 pub(crate) use rates::FaultEffect;
@@ -40,12 +34,4 @@ pub use summary::{
 };
 pub use terminal::terminal;
 pub use text::{Seconds, count};
-#[doc(hidden)]
 pub use unmet::WHY_UNDECIDED;
-
-#[doc(hidden)]
-#[deprecated = "renamed to `Aborted`"]
-pub type Panicked = Aborted;
-#[doc(hidden)]
-#[deprecated = "renamed to `InvariantTally`"]
-pub type PromiseTally = InvariantTally;

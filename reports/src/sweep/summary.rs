@@ -332,14 +332,12 @@ impl SweepSummary {
     }
 
     /// The seeds that panicked, unless all of them did so in a node, which is a violation.
-    #[doc(hidden)]
     pub fn unexplained_panic(&self) -> Option<&Aborted> {
         let of_nodes = self.violated.iter().find(|it| it.invariant == InvariantResult::ASSERTIONS);
         self.panicked.as_ref().filter(|all| of_nodes.is_none_or(|it| it.seeds < all.seeds))
     }
 
     /// True if each seed has drawn its own settings.
-    #[doc(hidden)]
     pub fn is_randomized(&self) -> bool {
         self.changes.iter().any(|change| change == "--randomize")
     }

@@ -11,7 +11,6 @@ pub const WHY_UNDECIDED: &str =
 
 impl Aborted {
     /// The entry for seeds that exceeded their time limit.
-    #[doc(hidden)]
     pub fn timeout_sentence(&self) -> String {
         format!("seed {} {}", self.first_seed, self.message)
     }
@@ -19,7 +18,6 @@ impl Aborted {
 
 impl SweepSummary {
     /// The entry for an unexpected violation.
-    #[doc(hidden)]
     pub fn violation_sentence(&self, violation: &Violated) -> String {
         let Violated { invariant, seeds, first_seed, .. } = violation;
         let run = count(self.seeds.run, "seed");
@@ -44,7 +42,6 @@ impl SweepSummary {
     }
 
     /// The entry for an invariant that is undecided in some seeds.
-    #[doc(hidden)]
     pub fn undecided_sentence(&self, tally: &InvariantTally) -> String {
         let InvariantTally { name, undecided, .. } = tally;
         let run = count(self.seeds.run, "seed");
@@ -56,7 +53,6 @@ impl SweepSummary {
     }
 
     /// The settings and known limits that have caused its failures, each once.
-    #[doc(hidden)]
     pub fn causes(&self) -> Vec<String> {
         let mut causes: Vec<String> = Vec::new();
         for cause in self.violated.iter().filter(|it| !it.expected).filter_map(Violated::cause) {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use indicatif::ProgressBar;
 use partitura::Problem;
-use partitura::sweep::Workers;
+use partitura::internal::sweep::Workers;
 
 use crate::case::Case;
 use crate::deployment::{Deployment, System, Version};

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use partitura::Problem;
-use partitura::document::suggest;
+use partitura::internal::document::suggest;
 
 use super::defaults::add_defaults;
 use super::deployment::{Address, Kind, Process, Role, Settings, System};

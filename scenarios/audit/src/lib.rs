@@ -1,10 +1,11 @@
 //! The command `partitura audit`: what each failure does to a deployment, read from its running
-//! servers or from its files. Only that program uses this crate, so its API can change in any
-//! release.
+//! servers or from its files.
+//!
+//! This crate is internal: only the `partitura` program uses it, and it can change in any release.
 //!
 //! ```text
 //! servers ──running──┐
-//!                    ├─> Deployment ─failure─> Case ──scenario, study──> Finding ─> advice, output
+//!                    ├─> Deployment ─failure─> Case ──scenario, study──> CaseResult ─> advice, output
 //! files ─────read────┘
 //! ```
 //!
@@ -36,7 +37,7 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use indicatif::ProgressBar;
-use partitura::sweep::Workers;
+use partitura::internal::sweep::Workers;
 use partitura::{Problem, Registry};
 use reports::sort::Sort;
 
@@ -92,7 +93,7 @@ pub struct Audit {
     setup: Setup,
     changes: Vec<Change>,
     /// The worst first.
-    findings: Vec<Finding>,
+    findings: Vec<CaseResult>,
     studies: Vec<Study>,
     /// The groups that take no writes even without a failure.
     already_stopped: Vec<String>,
@@ -103,7 +104,7 @@ pub struct Audit {
 
 /// What one failure does to one system.
 #[derive(Debug)]
-struct Finding {
+struct CaseResult {
     /// The positions of its system and of its study.
     system: usize,
     study: usize,
@@ -168,12 +169,12 @@ impl Audit {
             };
             let rows = rows(&case, &studies.all[study], reasons);
             let name = unused_name(&case, &mut names);
-            findings.push(Finding { system, study, failure, name, rows });
+            findings.push(CaseResult { system, study, failure, name, rows });
             progress.inc(1);
         }
         // The studies from here on only try changes, and no finding refers to them.
         let of_findings = studies.all.len();
-        findings.order_by(Finding::rank);
+        findings.order_by(CaseResult::rank);
         let already_stopped = already_stopped(&findings, &setup, &mut studies)?;
         blame_barriers(&mut findings, &setup, &mut studies)?;
         let stops_before_redis_7 = setup.deployment.conditions.contains(&Condition::SinceRedis7)
@@ -192,13 +193,13 @@ impl Audit {
         })
     }
 
-    fn case<'a>(&'a self, finding: &'a Finding) -> Case<'a> {
+    fn case<'a>(&'a self, finding: &'a CaseResult) -> Case<'a> {
         self.setup.case(finding.system, &finding.failure)
     }
 }
 
 /// The row that loses the most after a single failure, if any loses something.
-fn worst_loss(findings: &[Finding]) -> Option<(&Finding, &Row)> {
+fn worst_loss(findings: &[CaseResult]) -> Option<(&CaseResult, &Row)> {
     let single = findings.iter().filter(|finding| finding.failure.second.is_none());
     let rows = single.flat_map(|finding| finding.rows.iter().map(move |row| (finding, row)));
     let lossy = rows.filter(|(_, row)| row.summary.loss != Loss::None);
@@ -207,7 +208,7 @@ fn worst_loss(findings: &[Finding]) -> Option<(&Finding, &Row)> {
     })
 }
 
-impl Finding {
+impl CaseResult {
     fn worst(&self) -> &Summary {
         &self.rows[0].summary
     }
@@ -254,7 +255,7 @@ impl Row {
 /// The groups whose servers say that they take no writes, and those that take none in a run without
 /// a failure. That run is made if every lost host seems to stop a system.
 fn already_stopped(
-    findings: &[Finding],
+    findings: &[CaseResult],
     setup: &Setup,
     studies: &mut Studies,
 ) -> Result<Vec<String>, Problem> {
@@ -287,12 +288,12 @@ fn already_stopped(
 
 /// Names a barrier in each row that would not stop without the barriers.
 fn blame_barriers(
-    findings: &mut [Finding],
+    findings: &mut [CaseResult],
     setup: &Setup,
     studies: &mut Studies,
 ) -> Result<(), Problem> {
     let is_stopped = |row: &Row| row.summary.writes == Writes::Stop || row.lasts_as_long_as_fault;
-    for Finding { system, failure, rows: stopped, .. } in findings {
+    for CaseResult { system, failure, rows: stopped, .. } in findings {
         let barriers = &setup.barriers[*system];
         if barriers.is_empty() || !stopped.iter().any(is_stopped) {
             continue;

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use partitura::{Prepared, Problem, Registry};
+use partitura::internal::run::Prepared;
+use partitura::{Problem, Registry};
 use protocols::redis::cluster::key_slot;
 use serde_json::{Value, json};
 use sim_engine::Duration;
@@ -67,10 +68,12 @@ fn key_at(master: &Node<'_>, prefix: &str) -> String {
 
 pub(super) fn prepared(registry: &Registry, file: &Value) -> Result<Prepared, Problem> {
     let scenario = registry.parse(SYSTEM, &file.to_string());
-    scenario.and_then(|scenario| partitura::prepare(&scenario, SYSTEM, None)).map_err(|problem| {
-        Problem::new(format!("the model refuses these settings: {}", problem.what))
-            .hint("change the setting with `--set NAME=VALUE`".to_owned())
-    })
+    scenario
+        .and_then(|scenario| partitura::internal::run::prepare(&scenario, SYSTEM, None))
+        .map_err(|problem| {
+            Problem::new(format!("the model refuses these settings: {}", problem.what))
+                .hint("change the setting with `--set NAME=VALUE`".to_owned())
+        })
 }
 
 pub(super) fn file(case: &Case<'_>, seed: u64, schedule: Schedule) -> Value {

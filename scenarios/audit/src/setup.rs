@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use partitura::Problem;
-use partitura::document::suggest;
+use partitura::internal::document::suggest;
 
 use super::access::{self, Barrier};
 use super::alternatives::{self, Disputed};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use partitura::sweep::Workers;
+use partitura::internal::sweep::Workers;
 use partitura::{Problem, Registry};
 use reports::sort::Sort;
 

@@ -46,7 +46,7 @@ pub(super) fn recorded(case: &Case<'_>, study: &Study, command: String) -> Resul
     let typical = &study.typical;
     let file = scenario::file(case, typical.seed, typical.schedule);
     let prepared = scenario::prepared(typical.registry, &file)?;
-    Ok(partitura::run::abridged(&prepared, typical.seed, command))
+    Ok(partitura::internal::run::abridged(&prepared, typical.seed, command))
 }
 
 impl Reasons {

@@ -16,34 +16,32 @@
 //!
 //! `docs/modeling.md` in the repository explains a complete protocol. This crate contains none of
 //! the shipped protocols; those and the command line are in the crate `scenarios`.
-//!
-//! For a single run, [`prepare`] types and checks one system of a [`Scenario`], [`run()`] executes
-//! a seed, and [`report`] turns it into the input of [`reports`].
 
 #[cfg(test)]
 mod api_tests;
-// The hidden modules serve the crate `scenarios`. They can change in any release.
 #[doc(hidden)]
-pub mod check;
+mod check;
 pub mod cluster;
 #[doc(hidden)]
-pub mod document;
+mod document;
 #[doc(hidden)]
-pub mod explore;
+mod explore;
 #[doc(hidden)]
-pub mod failure;
+mod failure;
 #[cfg(test)]
 mod fake;
 #[doc(hidden)]
-pub mod file;
+mod file;
 #[doc(hidden)]
-pub mod output;
+pub mod internal;
 #[doc(hidden)]
-pub mod run;
+mod output;
+#[doc(hidden)]
+mod run;
 #[cfg(test)]
 mod step_tests;
 #[doc(hidden)]
-pub mod sweep;
+mod sweep;
 mod test;
 #[cfg(test)]
 mod tests;
@@ -55,17 +53,32 @@ pub use document::{Part, Path, Position, Problem};
 #[doc(inline)]
 pub use file::Search;
 #[doc(inline)]
-pub use run::{Entry, Expectation, Prepared, Registry, Run, judge, prepare, report, run};
+pub use run::{Entry, Registry};
 pub use test::{Test, TestError};
-pub use {history_checkers, reports, serde, sim_engine};
+pub use {history_checkers, serde};
+
+/// The parts of the engine that a model needs: nodes, invariants, time, and the description of a
+/// protocol.
+pub mod sim_engine {
+    pub use ::sim_engine::{
+        Admin, Caption, Cell, ChaosKind, ClientCommand, CustomOperation, Data, Delay, Delivery,
+        Detail, Dialer, Disconnection, DiskError, DiskSpec, Durable, Duration, Effect, Effects,
+        End, Ended, Ending, Event, EventId, Evidence, Excuse, Exemption, Extras, Fact, FactSpan,
+        FactView, Force, Health, History, InitialWrite, Instant, Invariant, InvariantInfo,
+        InvariantKind, Key, LedShards, Lexicon, Limit, Link, LinkId, LinkView, Look, MachineTimes,
+        Mark, Meaning, Moment, Mutant, MutantClass, MutantInfo, Never, Node, NodeId, NodeList,
+        NodeSpec, NodeView, OpId, Operation, OperationCounts, OperationRecord, Outage, Payload,
+        PerMillion, Phase, Port, Protocol, Reads, Recovery, Released, Reply, Rng, RngPurpose, Role,
+        RoleClass, Row, SURVIVED, Setting, SetupError, SetupPart, Span, Spelling, Spellings,
+        Standing, StepContext, StoryEvent, Strict, Ticket, Timer, TimerSetting, TimerSlot, Tone,
+        Topics, Unit, UsualStory, Variables, Violation, Wait, WaitKind, Window, embed,
+    };
+}
 
 /// Parts that protocols share: clients, logs, stores, quorums, invariants, and the derives of
 /// facts, messages, settings and timers, whose attributes [`protocols_derive`] describes.
 pub mod kit {
-    pub use protocols_derive::{
-        PartituraFact as Fact, PartituraMessage as Message, PartituraSettings as Settings,
-        PartituraTimer as Timer,
-    };
+    pub use protocols_derive::{Fact, Message, Settings, Timer};
     pub use protocols_kit::*;
 
     /// The names that a small protocol needs.
@@ -78,7 +91,7 @@ pub mod kit {
 
 /// The names that a small protocol and its tests need: `use partitura::prelude::*`.
 pub mod prelude {
-    pub use sim_engine::Duration;
+    pub use ::sim_engine::Duration;
 
     pub use crate::kit::prelude::*;
     pub use crate::kit::servers;

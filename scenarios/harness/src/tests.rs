@@ -1,5 +1,4 @@
 //! Scenarios of the protocol in [`crate::fake`]: invalid ones are rejected, valid ones run.
-//! Long because of its tables of invalid values.
 
 use sim_engine::Recording;
 

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use partitura::check::is_path;
-use partitura::document::Problem;
-use partitura::failure::{Contents, Skipped};
+use partitura::Scenario;
+use partitura::internal::check::is_path;
+use partitura::internal::document::Problem;
+use partitura::internal::failure::{Contents, Skipped};
 use reports::lang::translate;
 use reports::program::PROGRAM;
 use reports::sort::Sort;
@@ -15,7 +16,6 @@ use serde::Serialize;
 
 use super::command::quoted;
 use super::input;
-use crate::scenario::Scenario;
 
 /// The input of a command.
 #[derive(Debug, Default, Serialize)]

@@ -1,6 +1,6 @@
 //! What a command returns: its output and its exit code.
 
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 use reports::sweep::{Judgment, verdict_line};
 
 /// The expectation is met, or the question is answered.

@@ -6,12 +6,13 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-use partitura::check::{is_path, read_at_most};
-use partitura::document::{Problem, nearest, was_read};
-use partitura::failure::{BYTES_MAX, Failure, replay};
-use partitura::file::is_outdated;
-use partitura::run::Prepared;
-use partitura::sweep::Workers;
+use partitura::Scenario;
+use partitura::internal::check::{is_path, read_at_most};
+use partitura::internal::document::{Problem, nearest, was_read};
+use partitura::internal::failure::{BYTES_MAX, Failure, replay};
+use partitura::internal::file::is_outdated;
+use partitura::internal::run::Prepared;
+use partitura::internal::sweep::Workers;
 use reports::program::PROGRAM;
 use reports::sort::Sort;
 use reports::sweep::Replayed;
@@ -19,7 +20,6 @@ use reports::sweep::Replayed;
 use super::command::quoted;
 use super::contents::systems;
 use crate::registry::{GLOSSARY, Glossary, shipped};
-use crate::scenario::Scenario;
 
 thread_local! {
     /// The files of format 1 that the current command has read.
@@ -30,11 +30,6 @@ thread_local! {
 
 /// Loads `NAME`, `NAME@VARIANT`, or a file.
 pub(super) fn scenario(argument: &str) -> Result<Scenario, Problem> {
-    harness_scenario(argument).map(Scenario::from)
-}
-
-/// Does the same as [`scenario`], for the functions of the harness.
-pub(super) fn harness_scenario(argument: &str) -> Result<partitura::Scenario, Problem> {
     GLOSSARY.get_or_init(|| Glossary { system: system_of_term, lesson: systems::related_lesson });
     if let Some(text) = systems::template_text(argument) {
         return shipped().parse(argument, text);
@@ -67,8 +62,9 @@ fn suggest_search(word: &str, problem: Problem) -> Problem {
 pub(super) fn errors(problem: &Problem) -> String {
     // A pipe cannot be read again.
     let file = problem.origin.as_deref().filter(|file| std::path::Path::new(file).is_file());
-    let problems =
-        file.and_then(|file| Some(shipped().problems(file, &partitura::check::read(file).ok()?)));
+    let problems = file.and_then(|file| {
+        Some(shipped().problems(file, &partitura::internal::check::read(file).ok()?))
+    });
     let problems = problems.filter(|all| all.first() == Some(problem));
     let mut problems = problems.unwrap_or_else(|| vec![problem.clone()]);
     problems.order_by(|problem| problem.position.map(|at| (at.line, at.column)));
@@ -98,7 +94,7 @@ pub(super) fn parse_failure(file: &str, text: &str) -> Result<Failure, Problem> 
 /// Replays a failure file of a directory of regressions.
 pub(super) fn replayed(
     file: &str,
-    scenarios: &[partitura::Scenario],
+    scenarios: &[Scenario],
     workers: &Workers,
 ) -> Result<Replayed, Problem> {
     let replayed = replay(shipped(), file, scenarios, workers)?.replayed;

@@ -61,10 +61,9 @@ use std::io::Write;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, FromArgMatches};
-use partitura::document::{Problem, nearest};
-use partitura::file::{Named, RENAMED};
-use partitura::output::{command, files};
-use partitura::run::Entry;
+use partitura::internal::document::{Problem, nearest};
+use partitura::internal::output::{command, files};
+use partitura::internal::run::Entry;
 use reports::program::PROGRAM;
 
 use crate::catalog;
@@ -140,7 +139,7 @@ fn parse(arguments: Vec<OsString>, called: &'static str) -> Result<Arguments, cl
     };
     let command = with_name(args::command_line()).bin_name(called).mut_subcommands(with_name);
     let wants_all_help = arguments.iter().any(|word| word == "--help-all");
-    let mut command = help::grouped(command.mut_subcommands(with_old_flags), wants_all_help);
+    let mut command = help::grouped(command, wants_all_help);
     let first = arguments.get(1).and_then(|word| word.to_str()).map(str::to_owned);
     let parsed = command.try_get_matches_from_mut(arguments);
     let matches = parsed.map_err(|error| {
@@ -155,23 +154,10 @@ fn parse(arguments: Vec<OsString>, called: &'static str) -> Result<Arguments, cl
     Arguments::from_arg_matches(&matches).map_err(|error| error.format(&mut command))
 }
 
-/// Adds the former names of its flags to a command. Help and completions do not show them.
-fn with_old_flags(command: clap::Command) -> clap::Command {
-    let name = command.get_name().to_owned();
-    command.mut_args(|flag| {
-        let old = RENAMED.iter().filter(|renamed| {
-            matches!(renamed.named, Named::Flag(owner) if owner == name)
-                && flag.get_long() == Some(renamed.new)
-        });
-        let old: Vec<&str> = old.map(|renamed| renamed.old).collect();
-        flag.aliases(old)
-    })
-}
-
 /// True for a file, a scenario of the catalog or the name of a system.
 fn names_a_scenario(word: &str) -> bool {
     let name = word.split('@').next().unwrap_or(word);
-    partitura::check::is_path(word)
+    partitura::internal::check::is_path(word)
         || catalog::find(name).is_some()
         || contents::systems::scenario(word, contents::systems::Wanted::FirstLesson).is_some()
 }
@@ -232,7 +218,9 @@ fn answer(arguments: Arguments) -> Result<Answer, Problem> {
         Some(Command::Lab(lab)) => commands::lab::answer(&lab),
         Some(Command::Gallery(gallery)) => commands::gallery::answer(&gallery),
         Some(Command::New(new)) => commands::new::answer(&new),
-        Some(Command::Schema) => Ok(Answer { out: crate::scenario::schema(), ..Answer::default() }),
+        Some(Command::Schema) => {
+            Ok(Answer { out: registry::shipped().schema(), ..Answer::default() })
+        }
         Some(Command::Upgrade(upgrade)) => commands::upgrade::answer(&upgrade),
         Some(Command::Untranslated(texts)) => commands::untranslated::answer(&texts),
         #[cfg(unix)]

@@ -1,6 +1,6 @@
 //! Converts the summary of a sweep from format 1.
 
-use partitura::file::{
+use partitura::internal::file::{
     Named, OLD_PROTOCOLS, current_command, current_key, current_name, current_variant,
 };
 use reports::sweep::FORMAT;

@@ -2,7 +2,8 @@
 
 use std::io::IsTerminal;
 
-use partitura::document::{Problem, quoted, suggest};
+use partitura::Scenario;
+use partitura::internal::document::{Problem, quoted, suggest};
 use reports::figure::Preset;
 use reports::formats::{Format, LessonText};
 use reports::lang::wrap_columns;
@@ -12,7 +13,6 @@ use reports::{OutcomeJson, Report, Story, formats};
 use serde::Serialize;
 
 use super::written::picture::Picture;
-use crate::scenario::Scenario;
 
 /// The formats that every run writes.
 const KEPT: [&str; 3] = ["svg", "html", "outcome"];

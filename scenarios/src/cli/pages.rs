@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use partitura::run::Entry;
+use partitura::internal::run::Entry;
 use sim_engine::{MutantClass, MutantInfo};
 
 use super::contents::index;
@@ -38,7 +38,7 @@ fn scenarios(all: &[Indexed]) -> String {
          `partitura show NAME` prints the lesson, the nodes and the steps.\n"
     );
     for protocol in
-        registry::ALL.iter().filter(|protocol| protocol.name != partitura::file::EXTERNAL)
+        registry::ALL.iter().filter(|protocol| protocol.name != partitura::internal::file::EXTERNAL)
     {
         let row = |one: &Indexed| {
             let variants = all.iter().filter_map(|other| {

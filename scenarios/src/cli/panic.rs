@@ -24,5 +24,5 @@ pub(super) fn now_running(command: &str) {
         }
     }));
     // The panic of a node is a result of its run.
-    partitura::sweep::panics_are_results();
+    partitura::internal::sweep::panics_are_results();
 }

@@ -1,11 +1,10 @@
 //! The texts of a scenario speak of its nodes, settings, steps and network. If `--set` changes one
 //! of these, they are withdrawn.
 
+use partitura::Scenario;
 use reports::Report;
 use serde_json::Value;
 use sim_engine::{EventKind, Meaning};
-
-use crate::scenario::Scenario;
 
 /// The tag of a scenario whose texts hold for any number of nodes.
 const ANY_SIZE: &str = "any-size";

@@ -3,14 +3,13 @@
 //! The causes in a trace cannot show that: another wait can overlap, or the client can try only
 //! once a second. So the same seed runs again, once for each setting.
 
-use partitura::run::{Prepared, prepare, recorded};
+use partitura::Scenario;
+use partitura::internal::run::{Prepared, prepare, recorded};
 use reports::Report;
 use reports::formats::{NamedWait, forget_setting, named_waits};
 use reports::sort::Sort;
 use serde_json::{Value, json};
 use sim_engine::{Duration, Instant};
-
-use crate::scenario::Scenario;
 
 /// The most events of all further runs together.
 const EVENTS_MAX: u64 = 500_000;
@@ -27,7 +26,7 @@ enum Change {
 pub(super) fn keep(scenario: &Scenario, prepared: &Prepared, report: &mut Report) {
     // With another setting, random faults hit other states. That proves nothing about one seed.
     // A program of a user could take seconds for each run.
-    if scenario.file.chaos.is_some() || prepared.protocol == partitura::file::EXTERNAL {
+    if scenario.file.chaos.is_some() || prepared.protocol == partitura::internal::file::EXTERNAL {
         return;
     }
     let waits = named_waits(report);

@@ -16,7 +16,7 @@
 //! another one begins is concurrent with it.
 
 use history_checkers::{Answer, Call, ClientHistory, KeyId, Model, Value, ValueId};
-use partitura::document::{Position, Problem, suggest};
+use partitura::internal::document::{Position, Problem, suggest};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
@@ -108,7 +108,7 @@ pub(super) fn read(
         let history = &mut reading.recorded.history;
         places.add(at, Some(history.operations.len()));
         operation(history, &line, &node, model).map_err(|problem| Problem {
-            path: partitura::document::Path::root().key("operations").index(index),
+            path: partitura::internal::document::Path::root().key("operations").index(index),
             ..problem
         })?;
     }

@@ -33,7 +33,7 @@ mod workload;
 use std::borrow::Cow;
 
 use history_checkers::{ClientHistory, Model, Value};
-use partitura::document::{Position, Problem, plain_json};
+use partitura::internal::document::{Position, Problem, plain_json};
 use reports::history::Remarks;
 
 pub(crate) use gaps::Gap;
@@ -237,7 +237,6 @@ pub(crate) fn read_with_origins(
     if u32::try_from(text.len()).is_err() {
         return Err(Problem::new(format!("a history can have at most {} bytes", u32::MAX)));
     }
-    text.drain(..text.len() - text.trim_start_matches('\u{feff}').len());
     if let Cow::Owned(changed) = with_newlines(&text) {
         text = changed;
     }

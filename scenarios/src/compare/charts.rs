@@ -2,14 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use partitura::document::{Complaint, Path, Problem};
-use partitura::file::{ChartFile, Plot, STALE_READS, Take};
-use partitura::run::{Prepared, Run, run};
+use partitura::Scenario;
+use partitura::internal::document::{Complaint, Path, Problem};
+use partitura::internal::file::{ChartFile, Plot, STALE_READS, Take};
+use partitura::internal::run::{Prepared, Run, run};
 use reports::charts::{Declared, Points, Series, Shape};
 use reports::measure::stale_reads;
 use sim_engine::{Detail, EventKind, FactView, Instant, NodeId, Recording};
-
-use crate::scenario::Scenario;
 
 /// Larger values are cut off, so that sums and scales cannot overflow.
 const VALUE_MAX: u64 = 1 << 40;

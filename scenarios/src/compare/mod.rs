@@ -4,15 +4,14 @@ mod charts;
 
 pub use charts::{Sampled, charts, sample};
 
-use partitura::document::Problem;
-use partitura::run::{Prepared, Run, run};
-use partitura::sweep::{Sweep, Workers};
+use partitura::Scenario;
+use partitura::internal::document::Problem;
+use partitura::internal::run::{Prepared, Run, run};
+use partitura::internal::sweep::{Sweep, Workers};
 use reports::Report;
 use reports::comparison::Compared;
 use reports::measure::Measured;
 use sim_engine::Recording;
-
-use crate::scenario::Scenario;
 
 /// Runs with more recorded events are not measured.
 const RECORDED_MAX: usize = 2_000_000;
@@ -41,7 +40,7 @@ pub fn compared<'r>(scenario: &Scenario, reports: &'r [Report]) -> Option<Vec<Co
             scenario.file.read_back(),
             report.refusals,
         )?;
-        let prepared = partitura::run::prepare(scenario, &system.name, None).ok()?;
+        let prepared = partitura::internal::run::prepare(scenario, &system.name, None).ok()?;
         let reaction = prepared.expectation.reaches().last().cloned();
         Some(Compared { title, report, measured, reaction })
     };

@@ -6,7 +6,7 @@ use reports::sort::Sort;
 use super::limits::{drawn, limit};
 use super::micros::Micros;
 use super::recording::Recording;
-use super::verdict::{Conformity, Verdict};
+use super::verdict::{Conformance, Conformity};
 use super::windows::{GRAIN, RUNS_MIN, Spread, Window};
 
 /// The fewest recorded times that show how much the real system varies.
@@ -31,7 +31,7 @@ pub(crate) fn judge_together(recordings: &[Recording], all: &mut [Conformity]) {
         });
         let why: Vec<Option<String>> = why.collect();
         if why.iter().any(Option::is_some) && all[index].not_played.is_empty() {
-            all[index].decide(Verdict::Differs);
+            all[index].decide(Conformance::Differs);
         }
         for (window, why) in all[index].windows.iter_mut().zip(why) {
             window.too_wide = why;

@@ -5,9 +5,9 @@
 
 use std::ops::Range;
 
-use partitura::document::{Complaint, Path, Problem};
-use partitura::run::{Prepared, Timetable};
-use partitura::sweep::Workers;
+use partitura::internal::document::{Complaint, Path, Problem};
+use partitura::internal::run::{Prepared, Timetable, prepare};
+use partitura::internal::sweep::Workers;
 use protocols::consul::Consul;
 use reports::sort::Sort;
 use serde_json::{Value, json};
@@ -21,7 +21,7 @@ use super::settings::settings;
 use super::verdict::{Conformity, Subject, judge};
 use super::violations;
 use super::windows::Lateness;
-use crate::scenario::{Scenario, prepare};
+use crate::registry::shipped;
 
 /// Refused votes have no order: TCP delivers old requests after a heal, and the model drops them.
 const ORDERED: &[&str] =
@@ -257,7 +257,7 @@ impl<'r> Plan<'r> {
             "steps": steps.collect::<Vec<_>>(),
         });
         let origin = format!("the scenario of {}", file.case);
-        prepare(&Scenario::parse(&origin, &scenario.to_string())?, protocol, mutant)
+        prepare(&shipped().parse(&origin, &scenario.to_string())?, protocol, mutant)
     }
 
     fn timetable(&self, zero: Micros) -> Timetable {

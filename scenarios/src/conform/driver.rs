@@ -1,6 +1,6 @@
 //! The actions of the driver of a recording, parsed from its list of faults.
 
-use partitura::document::{Complaint, Path, Problem, quoted};
+use partitura::internal::document::{Complaint, Path, Problem, quoted};
 use reports::sort::Sort;
 
 use super::micros::Micros;

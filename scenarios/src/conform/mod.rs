@@ -42,13 +42,13 @@ mod zookeeper;
 
 pub(crate) use cases::judge_together;
 pub(crate) use recording::Recording;
-pub(crate) use verdict::{Conformity, Verdict};
+pub(crate) use verdict::{Conformance, Conformity};
 
 use std::ops::Range;
 
-use partitura::document::Problem;
-use partitura::run::{Prepared, Timetable};
-use partitura::sweep::Workers;
+use partitura::internal::document::Problem;
+use partitura::internal::run::{Prepared, Timetable};
+use partitura::internal::sweep::Workers;
 
 use observed::{Observed, first_write};
 use stage::{Stage, Written};

@@ -1,8 +1,8 @@
 //! Recordings of real systems in the format `partitura-recording/1`.
 
 use partitura::Entry;
-use partitura::check::read;
-use partitura::document::{Complaint, Document, Path, Problem, quoted};
+use partitura::internal::check::read;
+use partitura::internal::document::{Complaint, Document, Path, Problem, quoted};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 use sim_engine::{Recorded, Spellings};

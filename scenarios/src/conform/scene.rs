@@ -1,8 +1,8 @@
 //! Converts a recording to a scenario with the same members, settings and driver actions. Their
 //! times are set for each run.
 
-use partitura::document::{Complaint, Path, Problem};
-use partitura::run::Prepared;
+use partitura::internal::document::{Complaint, Path, Problem};
+use partitura::internal::run::{Prepared, prepare};
 use serde_json::{Value, json};
 
 use super::driver::EventKind;
@@ -12,7 +12,7 @@ use super::replayed::is_flood;
 use super::settings::role;
 use super::stage::{AFTERWARDS, Stage};
 use super::words::{Links, interval_in};
-use crate::scenario::{Scenario, prepare};
+use crate::registry::shipped;
 
 /// The median and the 99th percentile of the delays and disk syncs on one machine.
 const NETWORK: (&str, &str) = ("1ms", "25ms");
@@ -77,7 +77,7 @@ impl Stage<'_> {
             "operations": operations,
         });
         let origin = format!("the scenario of {}", self.recording.file.case);
-        prepare(&Scenario::parse(&origin, &scenario.to_string())?, table.system, mutant)
+        prepare(&shipped().parse(&origin, &scenario.to_string())?, table.system, mutant)
     }
 
     /// The interval and the number of writes that continue until the end: `every 2 ms`.

@@ -1,6 +1,6 @@
 //! Converts options of the recorded system to settings of the protocol.
 
-use partitura::document::{Complaint, Path};
+use partitura::internal::document::{Complaint, Path};
 use serde_json::{Map, Value};
 use sim_engine::{Duration, RecordedNode, Spelling};
 

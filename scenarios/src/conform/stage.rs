@@ -3,8 +3,8 @@
 //! The recorded leader leads in the run, too: its timers fire first. Driver actions that follow the
 //! first successful write wait for that write in the run.
 
-use partitura::document::{Complaint, Path, Problem};
-use partitura::run::Timetable;
+use partitura::internal::document::{Complaint, Path, Problem};
+use partitura::internal::run::Timetable;
 use reports::sort::Sort;
 use serde_json::Value;
 use sim_engine::{Key, NodeId, PlannedOperation, Rng, RngPurpose};

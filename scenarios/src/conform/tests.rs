@@ -1,6 +1,6 @@
 //! Recordings of etcd conform; modified recordings do not.
 
-use partitura::sweep::Workers;
+use partitura::internal::sweep::Workers;
 use serde_json::{Value, json};
 
 use super::conform;

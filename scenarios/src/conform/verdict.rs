@@ -35,7 +35,7 @@ pub(super) struct Subject<'r> {
 /// Whether a recording conforms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Verdict {
+pub(crate) enum Conformance {
     Conforms,
     /// Too few runs are like the recording, or a part of it was not played.
     Undecided,
@@ -64,7 +64,7 @@ pub(crate) struct Conformity {
     pub(crate) results: Vec<ResultLine>,
     pub(crate) violations: Vec<ViolationLine>,
     pub(crate) not_played: Vec<String>,
-    pub(crate) verdict: Verdict,
+    pub(crate) verdict: Conformance,
     pub(crate) conforms: bool,
 }
 
@@ -87,13 +87,13 @@ impl Conformity {
             results: Vec::new(),
             violations: Vec::new(),
             not_played: Vec::new(),
-            verdict: Verdict::NothingCompared,
+            verdict: Conformance::NothingCompared,
             conforms: false,
         }
     }
 
-    pub(super) fn decide(&mut self, verdict: Verdict) {
-        (self.verdict, self.conforms) = (verdict, verdict == Verdict::Conforms);
+    pub(super) fn decide(&mut self, verdict: Conformance) {
+        (self.verdict, self.conforms) = (verdict, verdict == Conformance::Conforms);
     }
 
     /// True if a comparison has failed.
@@ -159,20 +159,20 @@ pub(super) fn judge(
         && one.windows.is_empty();
     // One run is enough to show a violation.
     one.decide(if one.violations.iter().any(|line| line.exemption.is_none()) {
-        Verdict::Differs
+        Conformance::Differs
     } else if !one.not_played.is_empty() {
         // Any difference can be due to the part that is missing.
-        Verdict::Undecided
+        Conformance::Undecided
     } else if is_empty {
-        Verdict::NothingCompared
+        Conformance::NothingCompared
     } else if runs.len() < RUNS_MIN {
-        Verdict::Undecided
+        Conformance::Undecided
     } else if one.differs() {
-        Verdict::Differs
+        Conformance::Differs
     } else if one.windows.iter().any(Window::is_undecided) {
-        Verdict::Undecided
+        Conformance::Undecided
     } else {
-        Verdict::Conforms
+        Conformance::Conforms
     });
     one
 }

@@ -1,7 +1,7 @@
 //! The invariants that the runs of a recording violate. A model that matches the log of the real
 //! system, but violates what that system guarantees, does not conform.
 
-use partitura::run::Prepared;
+use partitura::internal::run::Prepared;
 use serde::Serialize;
 use sim_engine::{Instant, InvariantResult, MutantClass, Outcome};
 

@@ -1,8 +1,8 @@
 //! Builds a system whose servers are external programs.
 
-use partitura::document::{Complaint, Path, note_read, typed};
-use partitura::file::ActionFile;
-use partitura::run::{Built, Draft, Engine, Logs, build_with};
+use partitura::internal::document::{Complaint, Path, note_read, typed};
+use partitura::internal::file::ActionFile;
+use partitura::internal::run::{Built, Draft, Engine, Logs, build_with};
 
 use super::call::Call;
 use super::client::keep_clients_connected;

@@ -5,7 +5,7 @@ use std::num::{NonZeroU8, NonZeroU32};
 
 use clap::ValueEnum;
 use history_checkers::Isolation;
-use partitura::document::quoted;
+use partitura::internal::document::quoted;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_engine::{Delay, Duration, Instant, NodeId, NodeList, PerMillion};

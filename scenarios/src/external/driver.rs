@@ -7,7 +7,7 @@
 
 use std::time;
 
-use partitura::run::{LAG_MS, UNSERVED_CHECKS};
+use partitura::internal::run::{LAG_MS, UNSERVED_CHECKS};
 use sim_engine::{Action, Duration, Instant, NodeId, Outcome, Simulation, Spec, Trace, Trigger};
 
 use super::client::Client;

@@ -57,7 +57,7 @@ pub(crate) struct External;
 impl Protocol for External {
     type Node = Proxy;
 
-    const NAME: &'static str = partitura::file::EXTERNAL;
+    const NAME: &'static str = partitura::internal::file::EXTERNAL;
     const ABOUT: &'static str = "a program in any language that speaks Maelstrom's protocol";
     const LEXICON: Lexicon = Lexicon { epoch: "term", epoch_sign: "", cells: "Log" };
     const INVARIANTS: &'static [InvariantInfo] = invariants::ALL;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
-use partitura::run::Prepared;
+use partitura::internal::run::Prepared;
 use sim_engine::{Duration, Ending, History, Instant, NodeId, OperationRecord, Reply, Trace};
 
 use super::call::{Call, REFUSALS};

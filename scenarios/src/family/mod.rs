@@ -4,7 +4,7 @@
 //! This module is no part of the API.
 
 use partitura::Entry;
-use partitura::run::{CatalogEntry, Engine, Start, build_with};
+use partitura::internal::run::{CatalogEntry, Engine, Start, build_with};
 use protocols::compiled::Compiled;
 use schemars::JsonSchema;
 use sim_engine::{Durable, Node};

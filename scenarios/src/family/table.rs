@@ -1,7 +1,5 @@
 //! The families, in the order of the course. Within a family, the scenarios have the order of
 //! learning.
-//!
-//! Long because it is one table, with a line for each scenario.
 
 use protocols::{
     atomic_commit, chord, consul, dynamo, elasticsearch, eureka, gossip, hbase, hdfs, kafka, lease,

@@ -3,16 +3,17 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use partitura::document::Problem;
-use partitura::file::ChaosFile;
-use partitura::run::Prepared;
+use partitura::Scenario;
+use partitura::internal::document::Problem;
+use partitura::internal::failure::concrete;
+use partitura::internal::file::ChaosFile;
+use partitura::internal::run::Prepared;
 use reports::Report;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sim_engine::{Duration, EventKind, Instant, Trace};
 
 use super::timers::{self, Limit, duration};
-use crate::scenario::{Scenario, concrete};
 
 /// The least time that a run continues after the last change.
 const AFTERMATH_MIN: Duration = Duration::secs(1);

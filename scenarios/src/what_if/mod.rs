@@ -17,16 +17,17 @@ mod timers;
 
 use std::collections::BTreeSet;
 
-use partitura::document::{Problem, compact};
-use partitura::file::Lang;
-use partitura::run::{Prepared, prepare, recorded, run, without};
+use partitura::Scenario;
+use partitura::internal::document::{Problem, compact};
+use partitura::internal::file::Lang;
+use partitura::internal::run::{Prepared, prepare, recorded, run, without};
 use reports::Report;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sim_engine::{EventKind, NodeId, NodeList, Outcome, Recording, Trace};
 
 use crate::lang::Translations;
-use crate::scenario::Scenario;
+use crate::registry::shipped;
 use changes::{Changes, Future};
 use timers::Limit;
 
@@ -91,21 +92,21 @@ fn refusal(problem: &Problem) -> Value {
 }
 
 fn digest(scenario: &str, system: Option<&str>) -> Result<Value, Problem> {
-    let scenario = Scenario::parse(FILE, scenario)?;
+    let scenario = shipped().parse(FILE, scenario)?;
     let system = system.unwrap_or_else(|| scenario.systems()[0]);
     let run = run(&prepare(&scenario, system, None)?, scenario.seed(), Recording::Nothing);
     Ok(json!({ "digest": run.outcome.digest.to_string() }))
 }
 
 fn futures(request: Futures) -> Result<Value, Problem> {
-    let scenario = Scenario::parse(FILE, &request.scenario)?;
+    let scenario = shipped().parse(FILE, &request.scenario)?;
     let _language = Translations::load(request.lang, &[])?.enter(Some(&scenario));
     let (prepared, original) = run_first(&scenario)?;
     let edits = Changes::new(request.steps, request.skips_later_steps)?;
     let changed = run_future(edits.apply(&scenario, &prepared, &original)?, &request.title)?;
     let lanes = lanes(&request.lanes, &original.trace.node_list);
     Ok(json!({
-        "runs": reports::player::runs_json_with_lanes(&[&original, &changed.report], &lanes),
+        "runs": reports::player::runs_json(&[&original, &changed.report], &lanes),
         "scenario": changed.scenario, "file": FILE,
         "isIdle": changed.is_idle, "shortened": changed.shortened,
         "difference": reports::player::difference(&original, &changed.report),
@@ -126,7 +127,7 @@ fn run_future(future: Future, title: &str) -> Result<Changed, Problem> {
     let Future { mut file, own, added, limits } = future;
     file["title"] = json!(title);
     file["lesson"] = json!(title);
-    let (_, mut report) = run_first(&Scenario::parse(FILE, &file.to_string())?)?;
+    let (_, mut report) = run_first(&shipped().parse(FILE, &file.to_string())?)?;
 
     let is_added = |step| added.contains(&step);
     let captioned = remove_later_captions(&mut report.trace, is_added);
@@ -158,7 +159,7 @@ fn lanes(seen: &[String], nodes: &NodeList<()>) -> Vec<NodeId> {
 
 /// Prepares the first system of a file.
 fn prepare_first(file: &Value) -> Result<Prepared, Problem> {
-    let scenario = Scenario::parse(FILE, &file.to_string())?;
+    let scenario = shipped().parse(FILE, &file.to_string())?;
     prepare(&scenario, scenario.systems()[0], None)
 }
 

@@ -1,16 +1,16 @@
 //! The requests that a reader can send, with keys and values that fit the run.
 
-use partitura::document::Problem;
-use partitura::run::{prepare, run};
+use partitura::internal::document::Problem;
+use partitura::internal::run::{prepare, run};
 use serde_json::{Value, json};
 use sim_engine::{Operation, Recording};
 
 use super::{FILE, prepare_first};
-use crate::scenario::Scenario;
+use crate::registry::shipped;
 
 /// One operation of each kind that the protocol accepts: those of the run, then the usual others.
 pub(super) fn examples(scenario: &str) -> Result<Value, Problem> {
-    let scenario = Scenario::parse(FILE, scenario)?;
+    let scenario = shipped().parse(FILE, scenario)?;
     let prepared = prepare(&scenario, scenario.systems()[0], None)?;
     let finished = run(&prepared, scenario.seed(), Recording::Nothing);
     let Some((_, client)) = finished.trace.node_list.iter().find(|(_, node)| node.is_client) else {

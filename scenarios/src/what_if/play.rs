@@ -1,7 +1,8 @@
 //! The requests of the laboratory: a run with the changes of a reader, and its figure.
 
-use partitura::document::Problem;
-use partitura::file::Lang;
+use partitura::Scenario;
+use partitura::internal::document::Problem;
+use partitura::internal::file::Lang;
 use reports::figure::{Block, Options, column, render};
 use reports::player;
 use serde::Deserialize;
@@ -11,7 +12,7 @@ use sim_engine::{Instant, Operation};
 use super::changes::Changes;
 use super::{Changed, FILE, run_first, run_future};
 use crate::lang::Translations;
-use crate::scenario::Scenario;
+use crate::registry::shipped;
 
 /// The named values that the grid shows until the reader asks for all.
 const PLAIN_ROWS: [&str; 6] =
@@ -48,13 +49,13 @@ fn translations(lang: Lang) -> Result<Translations, Problem> {
 }
 
 pub(super) fn play(request: Play) -> Result<Value, Problem> {
-    let scenario = Scenario::parse(FILE, &request.scenario)?;
+    let scenario = shipped().parse(FILE, &request.scenario)?;
     let _language = translations(request.lang)?.enter(Some(&scenario));
     let around = Instant::from_nanos(request.around);
     let Changed { report, scenario: text, is_idle, shortened } = simulate(&scenario, request)?;
 
     // The text may have the short form and comments, which the page cannot read.
-    let played = Scenario::parse(FILE, &text)?;
+    let played = shipped().parse(FILE, &text)?;
     Ok(json!({
         "run": player::live_json(&report, around),
         "guarantees": player::guarantees(&report),
@@ -66,7 +67,7 @@ pub(super) fn play(request: Play) -> Result<Value, Problem> {
 }
 
 pub(super) fn probe(request: Play) -> Result<Value, Problem> {
-    let scenario = Scenario::parse(FILE, &request.scenario)?;
+    let scenario = shipped().parse(FILE, &request.scenario)?;
     let _language = translations(request.lang)?.enter(Some(&scenario));
     let last = request.steps.last().unwrap_or(&Value::Null);
     let operation = Operation::deserialize(&last["do"]["client"]["operation"])
@@ -99,7 +100,7 @@ fn steps_past(end: u64, past: u64) -> Vec<Value> {
 }
 
 pub(super) fn figure(scenario: &str, lang: Lang, width: Option<u16>) -> Result<Value, Problem> {
-    let scenario = Scenario::parse(FILE, scenario)?;
+    let scenario = shipped().parse(FILE, scenario)?;
     let _language = translations(lang)?.enter(Some(&scenario));
     let (_, report) = run_first(&scenario)?;
     let figure = match width {

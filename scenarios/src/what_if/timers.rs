@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use partitura::run::run;
+use partitura::internal::run::run;
 use serde_json::{Value, json};
 use sim_engine::{Duration, Instant, Recording, Span, Trace};
 

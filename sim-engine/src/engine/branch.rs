@@ -59,13 +59,11 @@ impl BranchEnd {
 
 impl<N: Node> Simulation<N> {
     /// Creates a run as a branch.
-    #[doc(hidden)]
     pub fn branch(spec: Spec<N>) -> Box<dyn Branch> {
         Box::new(Self::new(spec))
     }
 
     /// The same for a protocol whose invariants cannot be copied. It compiles no code for copies.
-    #[doc(hidden)]
     pub fn single_branch(spec: Spec<N>) -> Box<dyn Branch> {
         Box::new(Single(Box::new(Self::new(spec))))
     }

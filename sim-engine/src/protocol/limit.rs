@@ -21,7 +21,7 @@
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Limit {
-    /// Its name in the reference and for `explain`. It is empty for a limit without a name.
+    /// Its name in the reference and for `explain`.
     pub name: &'static str,
     /// The invariants whose violations it can excuse.
     pub invariants: &'static [&'static str],
@@ -58,16 +58,6 @@ impl Limit {
             witness: None,
             example: None,
         }
-    }
-
-    /// A known limit without a name: it belongs to the design of the system.
-    pub const fn of_system(reason: &'static str) -> Self {
-        Self::named("").because(reason)
-    }
-
-    /// A limit without a name that other values of these settings avoid.
-    pub const fn of_settings(reason: &'static str, settings: &'static [&'static str]) -> Self {
-        Self::of_system(reason).given_up_by(settings)
     }
 
     /// Sets the invariants whose violations it can excuse.

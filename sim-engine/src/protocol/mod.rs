@@ -46,7 +46,7 @@ mod spelling;
 pub use limit::Limit;
 pub use node::{StoryEvent, UsualStory};
 pub use random::{Exemption, Extras, SURVIVED, Setting, Strict};
-pub use recorded::{EdgeBy, Recorded, RecordedEdge, RecordedNode, RecordedOption, Replay, Scale};
+pub use recorded::{EdgeBy, Recorded, RecordedEdge, RecordedNode, Replay};
 pub use spelling::{Spelling, Spellings, Unit};
 
 use crate::conditions::{DiskSpec, Link};

@@ -10,8 +10,6 @@ pub struct Recorded {
     pub system: &'static str,
     /// The settings of the protocol that correspond to this system, as fields and JSON values.
     pub settings: &'static [(&'static str, &'static str)],
-    /// Superseded by [`Protocol::SPELLINGS`](crate::Protocol::SPELLINGS); leave it empty.
-    pub options: &'static [RecordedOption],
     /// The role of a member as JSON.
     pub member: &'static str,
     /// The role of a client as JSON. Placeholders: `{contact}`, the first member contacted;
@@ -80,51 +78,6 @@ pub struct RecordedNode<'a> {
     pub id: Option<u64>,
     /// The options that apply to this node, with JSON values.
     pub options: BTreeMap<&'a str, String>,
-}
-
-/// An option of a real system and the corresponding setting of the protocol.
-#[derive(Clone, Copy, Debug)]
-pub struct RecordedOption {
-    /// The option: `election-timeout`.
-    pub option: &'static str,
-    /// The setting, as a path with dots: `election_timeout.min`.
-    pub setting: &'static str,
-    /// The conversion of the value.
-    pub scale: Scale,
-}
-
-/// The conversion of an option's value.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scale {
-    /// No conversion.
-    Same,
-    /// A number of milliseconds becomes a duration, multiplied by a percentage.
-    Millis {
-        /// The percentage.
-        percent: u64,
-    },
-    /// A number of seconds becomes a duration.
-    Seconds,
-    /// A number of microseconds becomes a duration.
-    Micros,
-    /// A size such as `replica 512kb` becomes a number of bytes.
-    Bytes,
-}
-
-impl Scale {
-    /// Returns the number of bytes in a text, from the first word that begins with a digit.
-    pub fn bytes(text: &str) -> Option<u64> {
-        let word =
-            text.split_whitespace().find(|word| word.starts_with(|c: char| c.is_ascii_digit()))?;
-        let (number, unit) = word.split_at(word.find(char::is_alphabetic).unwrap_or(word.len()));
-        let factor = match unit {
-            "" => 1,
-            "kb" => 1 << 10,
-            "mb" => 1 << 20,
-            _ => return None,
-        };
-        number.parse::<u64>().ok()?.checked_mul(factor)
-    }
 }
 
 /// A causal dependency. Each such effect in a recording must follow a cause, at the same or at

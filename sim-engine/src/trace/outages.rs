@@ -23,7 +23,6 @@ impl Outcome {
 
     /// Returns the operations that the trace shows. If it covers an epilogue, those are more than
     /// the history of the outcome has.
-    #[doc(hidden)]
     pub fn history_of<'a>(&'a self, trace: &'a Trace) -> &'a History {
         trace.epilogue().and_then(|notes| notes.history.as_ref()).unwrap_or(&self.history)
     }
@@ -36,25 +35,21 @@ impl Outcome {
 
 impl Trace {
     /// Returns how hard the faults were, whatever was recorded.
-    #[doc(hidden)]
     pub fn turmoil(&self) -> Turmoil {
         self.node_list.trace_notes.run.as_ref().map(|notes| notes.turmoil).unwrap_or_default()
     }
 
     /// Returns what happened in the epilogue, if the run had one.
-    #[doc(hidden)]
     pub fn epilogue(&self) -> Option<&EpilogueNotes> {
         self.node_list.trace_notes.run.as_ref()?.epilogue.as_ref()
     }
 
     /// Returns the findings of the judge; none if the run was not judged.
-    #[doc(hidden)]
     pub fn findings(&self) -> &[crate::verdict::Finding] {
         self.node_list.trace_notes.run.as_ref().map_or(&[], |notes| &notes.findings)
     }
 
     /// Stores the findings of the judge.
-    #[doc(hidden)]
     pub fn set_findings(&mut self, findings: Vec<crate::verdict::Finding>) {
         self.node_list.trace_notes.run.get_or_insert_default().findings = findings;
     }

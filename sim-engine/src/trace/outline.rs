@@ -80,7 +80,6 @@ impl Trace {
     }
 
     /// Returns `false` for a fact of which an outline lacks others with the same name.
-    #[doc(hidden)]
     pub fn has_all_like(&self, event: &TraceEvent) -> bool {
         let EventKind::Fact(fact) = &event.what else { return true };
         let notes = self.node_list.trace_notes.run.as_ref();

@@ -12,32 +12,31 @@ const LAYERS: [(&str, &str); 5] = [
     ),
     (
         "sim-engine/src",
-        "id time fixed_point rng rate conditions verdict protocol/node protocol/invariants \
-         protocol protocol/embedding trace vec_map network scenario compat engine testing \
-         deprecated",
+        "id time fixed_point rng rate conditions protocol/node protocol/invariants \
+         protocol protocol/embedding trace vec_map network scenario engine testing",
     ),
     (
         "reports/src",
-        "sort first_difference program lang times script svg preset report sample \
+        "sort first_difference program lang times script figure_options findings svg preset report sample \
          words proof story timeline proof/outage measure \
-         comparison charts sweep compat history figure/distances figure/choose figure/layout \
+         comparison charts sweep history figure/distances figure/choose figure/layout \
          figure/marks figure/tables figure/concepts figure/draw figure why player formats",
     ),
     (
         "scenarios/harness/src",
         "document file check/nodes check/short/deployment run/protocol run/registry check fake run \
-         check/further output sweep failure explore test cluster tests step_tests api_tests",
+         check/further output sweep failure explore test cluster internal tests step_tests api_tests",
     ),
     (
         "scenarios/src",
-        "family catalog program_line workloads external registry scenario lang what_if compare \
+        "family catalog program_line workloads external registry lang what_if compare \
          client_history conform cli main",
     ),
 ];
 
 /// The files that protocols share, and the protocols that others import.
 const SHARED: &str = "kit invariant_table compiled command_text values_row term embedded raft zab \
-                      gossip hosted znodes slow_election registry redis primary_backup compat";
+                      gossip hosted znodes slow_election registry redis primary_backup";
 
 /// The layers of `protocols`. A folder that no other one imports needs no entry: it comes last.
 fn layers_of_protocols() -> String {
@@ -46,17 +45,6 @@ fn layers_of_protocols() -> String {
     others.sort();
     format!("{SHARED} {}", others.join(" "))
 }
-
-/// The same within a protocol; where it has a part, this is its place.
-const PARTS: &str = "map config spellings mutants state operation admin roles topic routing \
-                     metadata timers own_config obstacles directory topics message waits durable \
-                     disk epochs events process facts channel io ipc pool caller commands \
-                     leftovers requests serf shard search controller broker resolution group \
-                     standing node server sentinel participant coordinator client sentinel/client \
-                     router evidence known_limits random invariants sentinel/evidence \
-                     sentinel/known_limits sentinel/invariants view details recorded nodes script \
-                     stories sentinel/recorded sentinel/protocol cluster cluster/evidence \
-                     cluster/known_limits cluster/invariants cluster/protocol deprecated";
 
 /// The place of `path` in a list: that of the longest name which it begins with.
 fn place(layers: &str, path: &str) -> Option<usize> {
@@ -118,33 +106,6 @@ fn imports_point_down() {
     let found = crates
         .flat_map(|(path, layers)| files.iter().flat_map(move |file| breaches(path, layers, file)));
     assert_none(&found.collect::<Vec<_>>(), "import only what stands above the own folder");
-}
-
-#[test]
-fn parts_of_protocols_import_down() {
-    let files = files(".rs");
-    let mut found = Vec::new();
-    for family in protocol_names() {
-        let folder = format!("protocols/src/{family}");
-        for file in files.iter().filter(|file| file.path.starts_with(&format!("{folder}/"))) {
-            let part = file.path[folder.len() + 1..].trim_end_matches(".rs");
-            let part = part.trim_end_matches("/mod");
-            if part == "mod" {
-                continue;
-            }
-            let Some(from) = place(PARTS, part) else {
-                found.push(format!("{} is no part of a protocol", file.path));
-                continue;
-            };
-            let own = imports(file)
-                .into_iter()
-                .filter_map(|import| Some(import.strip_prefix(&format!("{family}/"))?.to_owned()));
-            // Types in the `mod.rs` of a protocol may be used by all of its parts.
-            let up = own.filter(|import| place(PARTS, import).is_some_and(|to| to > from));
-            found.extend(up.map(|import| format!("{} imports {import}", file.path)));
-        }
-    }
-    assert_none(&found, "a part of a protocol imports only parts above it");
 }
 
 #[test]

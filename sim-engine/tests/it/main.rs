@@ -4,5 +4,4 @@
 mod common;
 mod engine;
 mod layers;
-mod prose;
 mod tidy;

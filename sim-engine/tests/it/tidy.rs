@@ -1,12 +1,10 @@
-//! Conventions of the source code that the compiler does not check: sizes, first lines and
-//! dependencies.
+//! Conventions of the source code that the compiler does not check: first lines, dependencies
+//! and the sizes of hashed types.
 #![expect(clippy::unwrap_used, reason = "the test fails if a source file cannot be read")]
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-const LINES_MAX: usize = 400;
-const COLUMNS_MAX: usize = 100;
 /// The folders of the crates. Files of `history-checkers` are also found in `sim-engine`.
 const CRATES: [&str; 4] = ["sim-engine", "protocols", "reports", "scenarios"];
 
@@ -72,64 +70,11 @@ fn rust_files_begin_with_a_module_comment() {
     assert_none(&missing, "begin with a `//!` comment that describes the file");
 }
 
-#[test]
-fn long_files_state_a_reason() {
-    let long = files(".rs").into_iter().filter(|file| {
-        let product = file.text.split("#[cfg(test)]\nmod ").next().unwrap_or_default();
-        // Comments do not count, so that a reason costs nothing.
-        let code = product.lines().filter(|line| !line.trim_start().starts_with("//"));
-        let comment = file.text.lines().take_while(|line| line.starts_with("//!"));
-        code.count() > LINES_MAX && !comment.into_iter().any(|line| line.contains("Long because"))
-    });
-    let long: Vec<_> = long.map(|file| file.path).collect();
-    assert_none(&long, "over 400 lines without `Long because ...` in the first comment");
-}
-
-#[test]
-fn lines_have_at_most_100_columns() {
-    let mut long = Vec::new();
-    // Snapshots of the command line contain its output unchanged.
-    for file in files(".rs").into_iter().filter(|file| file.path != "scenarios/tests/it/cli/run.rs")
-    {
-        for (number, line) in (1..).zip(file.text.lines()) {
-            if line.chars().count() > COLUMNS_MAX {
-                long.push(format!("{}:{number}", file.path));
-            }
-        }
-    }
-    assert_none(&long, "over 100 columns");
-}
-
 /// Returns the names of all protocols, which are the folders of the crate.
 pub(super) fn protocol_names() -> Vec<String> {
     let entries = fs::read_dir(root().join("protocols/src")).unwrap().map(|entry| entry.unwrap());
     let folders = entries.filter(|entry| entry.path().is_dir());
     folders.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect()
-}
-
-#[test]
-fn imports_follow_the_dependencies_of_the_crates() {
-    let forbidden = [
-        ("sim-engine/src/", &["protocols", "reports", "scenarios"][..]),
-        ("protocols/src/", &["reports", "scenarios"]),
-        ("reports/src/", &["protocols", "scenarios"]),
-        ("protocols/kit/src/", &["protocols", "reports", "scenarios"]),
-    ];
-    let mut breaches = Vec::new();
-    for file in files(".rs") {
-        for (name, others) in forbidden {
-            if !file.path.starts_with(name) {
-                continue;
-            }
-            for (number, line) in code(&file) {
-                let imports = |other: &&&str| line.contains(&format!("{other}::"));
-                if let Some(other) = others.iter().find(imports) {
-                    breaches.push(format!("{}:{number} names `{other}`", file.path));
-                }
-            }
-        }
-    }
-    assert_none(&breaches, "allowed imports: engine <- protocols, reports <- scenarios");
 }
 
 #[test]

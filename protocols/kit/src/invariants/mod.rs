@@ -25,9 +25,7 @@ pub use info::{boxed, bug, liveness, safety};
 pub use lasting::{lasting_loss, left_behind, lost_contact, remaining, too_many_lost};
 pub use linearizable::{LINEARIZABILITY, LinearizableHistory, client_history};
 pub use lost::LostWrites;
-pub use progress::{
-    RecoveryInvariant, copyable_recovery, each_recovery, round_trip, slow_operations, too_slow,
-};
+pub use progress::{RecoveryInvariant, copyable_recovery, each_recovery, round_trip, too_slow};
 pub use recovery::{
     REQUESTS_ANSWERED, RecoveringService, Recovers, RecoveryWatch, RequestsAnswered,
     connection_fault, impairment, node_fault, reply_limit, with_clients,

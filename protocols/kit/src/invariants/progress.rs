@@ -5,8 +5,7 @@ use std::fmt::Debug;
 use sim_engine::{Duration, Invariant, Look, Node, Phase, Reads, Recovery, Violation};
 
 use super::copyable::copyable;
-use super::recovery::{RecoveryWatch, reply_limit};
-use crate::role::ClientTimes;
+use super::recovery::RecoveryWatch;
 
 /// A condition on the end of a recovery. [`each_recovery`] turns it into an [`Invariant`].
 pub trait RecoveryInvariant<N: Node>: Debug + Default + 'static {
@@ -83,13 +82,4 @@ pub fn round_trip<N: Node>(recovery: &Recovery<'_, N>) -> Duration {
 /// Returns a reason for suspension if `what` can take longer than `limit`.
 pub fn too_slow(what: &str, need: Duration, limit: Duration) -> Option<String> {
     (need > limit).then(|| format!("{what} can take {need}, but the time limit is {limit}"))
-}
-
-/// Returns a reason for suspension if there is too little time for operations of two round trips.
-pub fn slow_operations<N: Node>(recovery: &Recovery<'_, N>, times: ClientTimes) -> Option<String> {
-    let operation = round_trip(recovery).times(2);
-    // An operation from the time of faults can time out shortly before it would complete.
-    let reply = times.client_retry + operation.times(2);
-    too_slow("an operation", operation, times.client_give_up)
-        .or_else(|| too_slow("a reply", reply, reply_limit(recovery)))
 }

@@ -8,7 +8,7 @@ use sim_engine::NodeId;
 use super::{Coordinator, Phase};
 use crate::atomic_commit::config::Presumption;
 use crate::atomic_commit::facts::{Fact, Reason};
-use crate::atomic_commit::message::{Message, Verdict, Vote};
+use crate::atomic_commit::message::{Message, TxnResult, Vote};
 use crate::atomic_commit::mutants::{ABORT_NOT_SENT, DECISION_BEFORE_FORCE, FORGET_EARLY};
 use crate::atomic_commit::roles::Alarm;
 use crate::atomic_commit::state::{Decision, Plan, Record, Txn};
@@ -119,9 +119,9 @@ impl Coordinator {
         let logged = self.log.answered.of(active.plan.client).filter(|(last, _)| *last == txn);
         let result = match decision {
             Decision::Commit => {
-                Verdict::Committed(active.value().or_else(|| logged.and_then(|(_, value)| value)))
+                TxnResult::Committed(active.value().or_else(|| logged.and_then(|(_, value)| value)))
             }
-            Decision::Abort => Verdict::Aborted("the transaction was aborted"),
+            Decision::Abort => TxnResult::Aborted("the transaction was aborted"),
         };
         self.served.note(active.plan.client, txn, Some(result));
         let op = txn.op();

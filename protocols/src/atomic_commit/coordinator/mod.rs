@@ -15,7 +15,7 @@ use super::{CommitNode, Cx, Out};
 use crate::atomic_commit::config::{Phases, Presumption};
 use crate::atomic_commit::directory::Directory;
 use crate::atomic_commit::facts::{Fact, Reason};
-use crate::atomic_commit::message::{Message, RESTARTED, State, Verdict, Vote};
+use crate::atomic_commit::message::{Message, RESTARTED, State, TxnResult, Vote};
 use crate::atomic_commit::mutants::{
     ABORT_ANYWAY, MAJORITY_VOTE, NO_COLLECTING, WRONG_PRESUMPTION,
 };
@@ -33,7 +33,7 @@ pub struct Coordinator {
     /// Every transaction that it must remember.
     pub(super) active: TxnMap<ActiveTxn>,
     /// The reply to the last request of each client, to recognize copies of requests.
-    pub(super) served: LastPerClient<Option<Verdict>>,
+    pub(super) served: LastPerClient<Option<TxnResult>>,
     /// The wait-for graph of its transactions.
     pub(super) waits: Waits,
     /// The last decision.
@@ -204,7 +204,7 @@ impl Coordinator {
         let plan = match planned {
             Ok(plan) => plan,
             Err(why) => {
-                let result = Verdict::Aborted(why);
+                let result = TxnResult::Aborted(why);
                 let incarnation = cx.incarnation();
                 return out.send(client, Message::Outcome { op, result, incarnation });
             }
@@ -231,8 +231,8 @@ impl Coordinator {
     /// sent to an earlier incarnation may be a copy, so it is not started.
     fn restore_served(&mut self, client: NodeId, txn: Txn) {
         let (last, verdict) = match self.log.answered.of(client) {
-            Some((last, value)) if last >= txn => (last, Verdict::Committed(value)),
-            Some(_) | None => (txn, Verdict::Aborted(RESTARTED)),
+            Some((last, value)) if last >= txn => (last, TxnResult::Committed(value)),
+            Some(_) | None => (txn, TxnResult::Aborted(RESTARTED)),
         };
         if self.served.of(client).is_none_or(|(known, _)| known < last) {
             self.served.note(client, last, Some(verdict));

@@ -67,7 +67,6 @@ pub enum Admin {
     #[serde(skip)]
     Run(Command),
     /// The same as `cli`.
-    #[doc(hidden)]
     #[serde(rename = "run")]
     RunLine(#[schemars(with = "String")] CommandLine),
     /// A command that blocks the server, such as the deletion of a large key.

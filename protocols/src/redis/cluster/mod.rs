@@ -29,7 +29,6 @@ mod recorded;
 mod reshard;
 
 pub use crate::redis::state::cluster::{SLOTS, key_slot};
-#[doc(hidden)]
 pub use client::ClusterConnections;
 pub use config::{ClusterConfig, MemberSettings};
 pub use facts::ClusterFact;

@@ -17,7 +17,6 @@ mod moves;
 mod offsets;
 mod prefix;
 mod replies;
-mod self_reported;
 pub(super) mod service;
 mod synchronization;
 mod wait;
@@ -30,8 +29,6 @@ pub use data::EqualData;
 pub use lag::BoundedLag;
 pub use offsets::OffsetMonotonicity;
 pub use prefix::ReplicationPrefix;
-#[expect(deprecated, reason = "a released name")]
-pub use self_reported::WaitMeansExecuted;
 pub(super) use service::config_of;
 pub use synchronization::{NoNeedlessFullSync, NoSyncWithoutMaster};
 

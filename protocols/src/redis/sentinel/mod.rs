@@ -78,13 +78,9 @@ mod selection;
 mod start;
 mod tick;
 
-#[doc(hidden)]
 pub use client::MasterConnection;
-#[doc(hidden)]
 pub use failover::{Failover, Phase};
-#[doc(hidden)]
 pub use instance::{Monitored, Report};
-#[doc(hidden)]
 pub use link::Link;
 pub use protocol::RedisSentinel;
 

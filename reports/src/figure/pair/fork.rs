@@ -10,8 +10,6 @@
 //! The lesson.              ^     n3 ////////=========     [ - ]
 //!                         stem
 //! ```
-//!
-//! Long because each part of the picture has its distances here, beside their only use.
 
 use std::collections::BTreeSet;
 

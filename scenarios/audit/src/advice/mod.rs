@@ -12,7 +12,7 @@ use super::effect::{Loss, Summary, Writes};
 use super::failure::{Failure, Fault};
 use super::setup::Setup;
 use super::study::{Seeds, Studies};
-use super::{Finding, words};
+use super::{CaseResult, words};
 use remedies::{Alternatives, Remedy};
 pub(super) use together::Together;
 
@@ -52,7 +52,7 @@ type Stop = (String, usize, String);
 
 /// `findings` are in the order of their severity.
 pub(super) fn for_findings(
-    findings: &[Finding],
+    findings: &[CaseResult],
     setup: &Setup,
     studies: &mut Studies,
 ) -> Result<Plan, Problem> {
@@ -78,7 +78,7 @@ pub(super) fn for_findings(
     Ok(Plan { advice, together })
 }
 
-fn kinds_of_remedies(flaw: &Finding, setup: &Setup) -> Vec<Alternatives> {
+fn kinds_of_remedies(flaw: &CaseResult, setup: &Setup) -> Vec<Alternatives> {
     let system = &setup.systems()[flaw.system];
     if flaw.failure.fault != Fault::Down {
         return remedies::for_loss(system, &flaw.failure);
@@ -91,8 +91,8 @@ fn kinds_of_remedies(flaw: &Finding, setup: &Setup) -> Vec<Alternatives> {
 }
 
 /// Of each system, the first stops and the worst loss of each kind.
-fn flaws(findings: &[Finding]) -> Vec<&Finding> {
-    let mut flaws: Vec<&Finding> = Vec::new();
+fn flaws(findings: &[CaseResult]) -> Vec<&CaseResult> {
+    let mut flaws: Vec<&CaseResult> = Vec::new();
     for finding in findings.iter().filter(|finding| finding.failure.second.is_none()) {
         let fault = finding.failure.fault;
         let room = match fault {
@@ -139,7 +139,7 @@ impl Adviser<'_> {
     /// Of the remedies that help, the first of those that leave the fewest stops.
     fn best(
         &mut self,
-        flaw: &Finding,
+        flaw: &CaseResult,
         alternatives: Alternatives,
         stops: &BTreeSet<Stop>,
     ) -> Result<Option<Advice>, Problem> {
@@ -160,7 +160,7 @@ impl Adviser<'_> {
     /// A remedy helps if it lessens the flaw, and no other failure of a host then stops writes.
     fn try_remedy(
         &mut self,
-        flaw: &Finding,
+        flaw: &CaseResult,
         remedy: Remedy,
         stops: &BTreeSet<Stop>,
     ) -> Result<Option<Candidate>, Problem> {
@@ -176,7 +176,7 @@ impl Adviser<'_> {
 }
 
 /// The clause on the other hosts and zones whose loss still stops the system, or nothing.
-fn other_stops(flaw: &Finding, left: &BTreeSet<Stop>) -> String {
+fn other_stops(flaw: &CaseResult, left: &BTreeSet<Stop>) -> String {
     let own = flaw.failure.targets();
     let others = left.iter().filter(|(target, system, _)| *system == flaw.system && *target != own);
     let mut targets: Vec<String> = others.map(|(target, _, _)| target.clone()).collect();
@@ -189,7 +189,7 @@ fn other_stops(flaw: &Finding, left: &BTreeSet<Stop>) -> String {
 }
 
 /// What has become better, if anything.
-fn gain(flaw: &Finding, after: &[Summary]) -> Option<String> {
+fn gain(flaw: &CaseResult, after: &[Summary]) -> Option<String> {
     let stopped_before = flaw.rows.iter().filter(|row| row.summary.writes == Writes::Stop).count();
     let stopped = after.iter().filter(|summary| summary.writes == Writes::Stop).count();
     if flaw.failure.fault == Fault::Down {

@@ -11,7 +11,7 @@ use crate::effect::Writes;
 use crate::setup::Setup;
 use crate::study::{Seeds, Studies};
 use crate::why::Reasons;
-use crate::{Finding, Row, rows, words, worst_loss};
+use crate::{CaseResult, Row, rows, words, worst_loss};
 
 /// An outage has grown if it has doubled and is this much longer. Less can be due to the seeds.
 const GROWTH_MIN_MS: u64 = 1_000;
@@ -29,7 +29,7 @@ impl Together {
     pub(super) fn of(
         advice: &[Advice],
         preferred: &BTreeSet<usize>,
-        before: &[Finding],
+        before: &[CaseResult],
         setup: &Setup,
         studies: &mut Studies,
     ) -> Result<Option<Self>, Problem> {
@@ -51,20 +51,26 @@ impl Together {
 }
 
 /// The single failures, without names and recorded reasons.
-fn findings(setup: &Setup, studies: &mut Studies) -> Result<Vec<Finding>, Problem> {
+fn findings(setup: &Setup, studies: &mut Studies) -> Result<Vec<CaseResult>, Problem> {
     let mut findings = Vec::new();
     for (position, system) in setup.systems().iter().enumerate() {
         for failure in setup.single_failures(system) {
             let case = setup.case(position, &failure);
             let study = studies.of(&case, Seeds::FEW)?;
             let rows = rows(&case, &studies.all[study], &Reasons::default());
-            findings.push(Finding { system: position, study, failure, name: String::new(), rows });
+            findings.push(CaseResult {
+                system: position,
+                study,
+                failure,
+                name: String::new(),
+                rows,
+            });
         }
     }
     Ok(findings)
 }
 
-fn result(after: &[Finding]) -> String {
+fn result(after: &[CaseResult]) -> String {
     let stops = after.iter().filter(|finding| {
         finding.failure.is_one_host_or_zone_down() && finding.worst().writes == Writes::Stop
     });
@@ -82,12 +88,13 @@ fn result(after: &[Finding]) -> String {
     }
 }
 
-fn costs(before: &[Finding], after: &[Finding]) -> Vec<String> {
+fn costs(before: &[CaseResult], after: &[CaseResult]) -> Vec<String> {
     let mut worse = Vec::new();
     for finding in after {
         let name = finding.failure.to_string();
-        let is_same =
-            |other: &&Finding| other.system == finding.system && other.failure.to_string() == name;
+        let is_same = |other: &&CaseResult| {
+            other.system == finding.system && other.failure.to_string() == name
+        };
         let Some(earlier) = before.iter().find(is_same) else { continue };
         let old = longest_outage(earlier);
         let new = longest_outage(finding);
@@ -121,7 +128,7 @@ impl Outage {
     }
 }
 
-fn longest_outage(finding: &Finding) -> &Row {
+fn longest_outage(finding: &CaseResult) -> &Row {
     finding.rows.iter().max_by_key(|row| Outage::of(row)).expect("a system has a group")
 }
 

@@ -12,7 +12,7 @@ use super::verdict::Proviso;
 use crate::access::Barrier;
 use crate::advice::Advice;
 use crate::effect::{Loss, Percentiles, Writes};
-use crate::{Finding, Row, worst_loss};
+use crate::{CaseResult, Row, worst_loss};
 
 #[derive(Serialize)]
 struct AuditJson<'a> {
@@ -100,14 +100,14 @@ fn barrier_json(barrier: &Barrier) -> Value {
 }
 
 impl Output<'_> {
-    pub(super) fn rows(&self) -> impl Iterator<Item = (&Finding, &Row)> {
+    pub(super) fn rows(&self) -> impl Iterator<Item = (&CaseResult, &Row)> {
         self.audit
             .findings
             .iter()
             .flat_map(|finding| finding.rows.iter().map(move |row| (finding, row)))
     }
 
-    fn result<'r>(&self, finding: &Finding, row: &'r Row) -> ResultJson<'r> {
+    fn result<'r>(&self, finding: &CaseResult, row: &'r Row) -> ResultJson<'r> {
         let summary = &row.summary;
         let client = if summary.is_loss_of_waiting_client() { "waits" } else { "times-out" };
         ResultJson {

@@ -11,9 +11,9 @@ mod verdict;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use partitura::document::compact;
-use partitura::output::command::quoted;
-use partitura::output::files::Files;
+use partitura::internal::document::compact;
+use partitura::internal::output::command::quoted;
+use partitura::internal::output::files::Files;
 use partitura::{Problem, Scenario};
 use reports::lang::{Scope, translate};
 use reports::sweep::count;
@@ -22,7 +22,7 @@ use sim_engine::Duration;
 pub use self::text::wrapped;
 use super::advice::{Advice, Together};
 use super::defaults::version_note;
-use super::{Audit, Finding, scenario};
+use super::{Audit, CaseResult, scenario};
 
 /// The headings of the notes that list options, which stay as they are in every language.
 const CHANGED: &str = "changed";
@@ -65,7 +65,7 @@ impl std::fmt::Debug for Output<'_> {
 
 impl Output<'_> {
     /// The command that draws a finding.
-    fn command(&self, finding: &Finding) -> String {
+    fn command(&self, finding: &CaseResult) -> String {
         let path = self.folder.join(scenario_path(finding));
         let draws = format!("partitura {}", quoted(&path.display().to_string()));
         self.missing_files.as_ref().map_or(draws.clone(), |writes| format!("{writes}; {draws}"))
@@ -86,7 +86,7 @@ impl Output<'_> {
     }
 }
 
-fn scenario_path(finding: &Finding) -> String {
+fn scenario_path(finding: &CaseResult) -> String {
     format!("scenarios/{}.json", finding.name)
 }
 

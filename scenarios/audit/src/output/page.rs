@@ -1,7 +1,7 @@
 //! An audit as a web page: the hosts with their processes, the table, and the worst runs.
 
 use partitura::Problem;
-use partitura::output::files::Files;
+use partitura::internal::output::files::Files;
 use reports::lang::translate;
 use reports::player::{page, prose};
 
@@ -10,7 +10,7 @@ use super::hosts::Host;
 use super::table::{self, Entry, HEAD};
 use crate::effect::{Loss, Summary, Writes};
 use crate::names::{NAME_MAX, ShortNames};
-use crate::{Finding, failure, scenario, why, words};
+use crate::{CaseResult, failure, scenario, why, words};
 
 const FIGURES_MAX: usize = 3;
 
@@ -58,7 +58,7 @@ impl Output<'_> {
     }
 
     /// Draws the typical run of a finding, with the translations that its scenario file gets.
-    fn figure(&self, finding: &Finding) -> Result<String, Problem> {
+    fn figure(&self, finding: &CaseResult) -> Result<String, Problem> {
         let case = self.audit.case(finding);
         let study = &self.audit.studies[finding.study];
         let path = super::scenario_path(finding);

@@ -3,14 +3,14 @@
 use reports::lang::translate;
 
 use crate::effect::Loss;
-use crate::{Audit, Finding, Row, words};
+use crate::{Audit, CaseResult, Row, words};
 
 pub(super) const HEAD: [&str; 4] = ["failure", "group", "writes", "lost"];
 /// A longer list of slots is cut.
 const GROUP_MAX: usize = 32;
 
 pub(super) struct Entry<'a> {
-    pub(super) finding: &'a Finding,
+    pub(super) finding: &'a CaseResult,
     /// The targets of the equivalent failures.
     alike: Vec<String>,
 }
@@ -18,7 +18,7 @@ pub(super) struct Entry<'a> {
 /// The failures with an effect, the worst first.
 pub(super) fn entries(audit: &Audit) -> Vec<Entry<'_>> {
     let harmful = audit.findings.iter().filter(|finding| !finding.worst().is_harmless());
-    let harmful: Vec<&Finding> = harmful.collect();
+    let harmful: Vec<&CaseResult> = harmful.collect();
     let classes =
         harmful.chunk_by(|one, next| (one.study, one.system) == (next.study, next.system));
     classes

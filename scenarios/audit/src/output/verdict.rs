@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use partitura::output::command::quoted;
+use partitura::internal::output::command::quoted;
 
 use super::{Output, counted};
 use crate::deployment::{Address, Condition, Supports};
 use crate::effect::{Loss, Writes};
-use crate::{Finding, Row, words, worst_loss};
+use crate::{CaseResult, Row, words, worst_loss};
 
 /// A shorter loss after a cut is not mentioned.
 const LATER_MIN_MS: u64 = 1_000;
@@ -21,7 +21,7 @@ const FROM_SERVERS: &str = "Each address counts as a machine of its own; `--zone
 const SERVICES_SHOWN: usize = 8;
 
 #[derive(Debug)]
-pub(super) struct Verdict {
+pub(super) struct Conclusion {
     /// Whether writes go on. It begins with `✓`, `✕` or `?`, and has the conditions.
     pub(super) statement: String,
     /// Whether acknowledged writes are lost. It begins with `!` if no limit says what is too much.
@@ -42,7 +42,7 @@ pub(super) struct Proviso {
 
 impl Output<'_> {
     /// Why a row fails the audit, if it does.
-    pub(super) fn breach(&self, finding: &Finding, row: &Row) -> Option<String> {
+    pub(super) fn breach(&self, finding: &CaseResult, row: &Row) -> Option<String> {
         self.outage_breach(finding, row).or_else(|| {
             let loss = words::loss(row.summary.loss);
             let what = format!("the loss of {}, {loss}, exceeds `--max-loss`", row.group);
@@ -55,7 +55,7 @@ impl Output<'_> {
     }
 
     /// Why writes are away for too long in a row, if they are.
-    fn outage_breach(&self, finding: &Finding, row: &Row) -> Option<String> {
+    fn outage_breach(&self, finding: &CaseResult, row: &Row) -> Option<String> {
         let summary = &row.summary;
         let outage = summary.without_writes_ms.map_or(0, |times| times.p95);
         let group = &row.group;
@@ -74,14 +74,14 @@ impl Output<'_> {
 
     /// One sentence for each failure after which writes are away for too long.
     fn outages(&self) -> Vec<String> {
-        let first = |finding: &Finding| {
+        let first = |finding: &CaseResult| {
             finding.rows.iter().find_map(|row| self.outage_breach(finding, row))
         };
         self.audit.findings.iter().filter_map(first).collect()
     }
 
     /// The row with the greatest loss beyond the limit. Pairs of failures count, too.
-    pub(super) fn excessive_loss(&self) -> Option<(&Finding, &Row)> {
+    pub(super) fn excessive_loss(&self) -> Option<(&CaseResult, &Row)> {
         let beyond = self.rows().filter(|(_, row)| self.loses_too_much(row));
         beyond.min_by_key(|(_, row)| std::cmp::Reverse(row.summary.loss))
     }
@@ -102,7 +102,7 @@ impl Output<'_> {
         })
     }
 
-    pub(super) fn verdict(&self) -> Verdict {
+    pub(super) fn verdict(&self) -> Conclusion {
         let audit = self.audit;
         let result = match self.outages().as_slice() {
             _ if !audit.already_stopped.is_empty() => {
@@ -131,7 +131,7 @@ impl Output<'_> {
         let unjudged = (!services.is_empty()).then(|| {
             format!("– services not judged: {}", words::some_of(&services, SERVICES_SHOWN))
         });
-        Verdict { statement, loss: self.loss(), unjudged, remarks }
+        Conclusion { statement, loss: self.loss(), unjudged, remarks }
     }
 
     fn already_down(&self) -> Option<String> {
@@ -165,7 +165,7 @@ impl Output<'_> {
     }
 
     /// The mark of the loss, with the row that decides it.
-    fn marked_loss(&self) -> Option<(char, &Finding, &Row)> {
+    fn marked_loss(&self) -> Option<(char, &CaseResult, &Row)> {
         let excess = self.excessive_loss();
         let (finding, row) = excess.or_else(|| worst_loss(&self.audit.findings))?;
         let mark = if self.limits.loss.is_none() {
@@ -202,7 +202,7 @@ impl Output<'_> {
     }
 
     /// For how many milliseconds after a cut the old master acknowledges writes that it loses.
-    fn lost_after_cut(&self, finding: &Finding, row: &Row) -> Option<u64> {
+    fn lost_after_cut(&self, finding: &CaseResult, row: &Row) -> Option<u64> {
         let Loss::Of(lost) = row.summary.loss else { return None };
         let cut = self.audit.studies[finding.study].typical.schedule.lasts?;
         let later = lost.as_millis().saturating_sub(cut.as_millis());
@@ -366,7 +366,7 @@ impl Proviso {
 }
 
 /// The group of a row that stops, or all groups if even the mildest row stops.
-fn stopped(finding: &Finding, row: &Row) -> String {
+fn stopped(finding: &CaseResult, row: &Row) -> String {
     match finding.rows.as_slice() {
         [_, .., mildest] if mildest.summary.writes == Writes::Stop => {
             words::all_shards(finding.rows.len())

@@ -6,7 +6,7 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use partitura::Problem;
-use partitura::document::{STDIN, note_read, read_lossy};
+use partitura::internal::document::{STDIN, note_read, read_lossy};
 
 use super::skipped::Reason;
 use super::{paths, version};

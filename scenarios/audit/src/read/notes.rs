@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use partitura::document::quoted;
+use partitura::internal::document::quoted;
 
 use crate::deployment::{Address, Condition, Kind, Process, Supports};
 

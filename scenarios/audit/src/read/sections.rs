@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use partitura::document::STDIN;
+use partitura::internal::document::STDIN;
 
 use super::files::Input;
 use super::format::{Clue, Format, clue, command, is_prompt, is_redis_directive};

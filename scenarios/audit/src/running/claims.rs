@@ -1,6 +1,6 @@
 //! Facts that are no settings, and that the servers do not reveal. `--set confirm=…` states them.
 
-use partitura::document::quoted;
+use partitura::internal::document::quoted;
 
 use super::snapshot::{Group, Member, State};
 use crate::deployment::{Condition, Kind, Process, Supports, System};

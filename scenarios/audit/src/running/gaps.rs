@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use partitura::document::quoted;
+use partitura::internal::document::quoted;
 use serde::{Deserialize, Serialize};
 use sim_engine::VecMap;
 

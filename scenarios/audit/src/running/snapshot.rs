@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use partitura::Problem;
-use partitura::document::Document;
+use partitura::internal::document::Document;
 use serde::{Deserialize, Serialize};
 
 use super::claims;

@@ -52,9 +52,7 @@ use reports::program::{PROGRAM, quoted};
 use serde_json::Value;
 
 use crate::document::{BYTES_MAX, Document, Editor, Path, Problem, STDIN, suggest};
-use crate::file::{
-    ScenarioFile, VariantFile, current_variant, in_current_format, is_failure_file, or_old_fields,
-};
+use crate::file::{ScenarioFile, VariantFile, in_current_format, is_failure_file, or_old_fields};
 use crate::run::registry::Registry;
 use examples::with_example;
 use overrides::Override;
@@ -171,11 +169,17 @@ impl Scenario {
         })
     }
 
+    /// The texts of its file that people read: title, lesson, captions and the titles of charts.
+    pub fn texts(&self) -> impl Iterator<Item = &str> {
+        let captions = self.file.steps.iter().filter_map(|step| step.say.as_deref());
+        let charts = self.file.charts.iter().map(|chart| chart.title.as_str());
+        let of_figure = self.file.figure_texts();
+        [self.title(), self.lesson()].into_iter().chain(captions).chain(of_figure).chain(charts)
+    }
+
     /// The scenario with the changes of its variant `name`.
     pub fn at_variant(self, name: &str) -> Result<Self, Problem> {
-        let find = |name| self.file.variants.iter().position(|variant| variant.name == name);
-        let Some(index) = find(name).or_else(|| find(current_variant(&self.file.name, name)))
-        else {
+        let Some(index) = self.file.variants.iter().position(|variant| variant.name == name) else {
             let names = self.variants();
             let what = if names.is_empty() {
                 format!("`{}` has no variants", self.file.name)

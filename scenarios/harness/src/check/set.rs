@@ -7,7 +7,7 @@ use crate::document::{
     Complaint, Document, Editor, Path, Problem, bare_value, bare_word, nearest, quoted, split,
     suggest, value_of,
 };
-use crate::file::{Change, FIELDS};
+use crate::file::FIELDS;
 
 /// The fields of a system that can stand at the top.
 const SHORT: [&str; 3] = ["config", "mutant", "protocol"];
@@ -42,8 +42,7 @@ pub(crate) fn set_words_in(
         let hint = r#"for example `--set "steps=[{at:1s,do:{crash:leader}}]"`"#.to_owned();
         return Err(Problem { origin: Some(origin), ..Problem::new(what) }.hint(hint));
     };
-    let change = Change { path: path.trim().to_owned(), value }.in_current_format(&document.value);
-    set(document, &format!("{owner}{}", change.path), &change.value, &Editor::Flag(origin))
+    set(document, &format!("{owner}{}", path.trim()), &value, &Editor::Flag(origin))
 }
 
 /// The value of a text that is not JSON; `None` for a malformed list or object.

@@ -17,11 +17,11 @@ use sim_engine::{
 use super::calls::Call;
 use super::client::addressee;
 use super::host::{Config, HostNode, in_one_line};
-use super::orders::{Completed, Operations, Pending, Verdict, search};
+use super::orders::{Completed, Operations, OrderResult, Pending, search};
 use super::values::Wire;
 use crate::sweep::catch;
 
-type Judge = Arc<dyn Fn(&Operations) -> Verdict + Send + Sync>;
+type Judge = Arc<dyn Fn(&Operations) -> OrderResult + Send + Sync>;
 
 /// A user's model, without the type of its state.
 #[derive(Clone)]
@@ -152,8 +152,8 @@ impl Invariant<HostNode> for Modeled {
         let verdict = catch(|| (self.model.0)(&operations)).map_err(|message| {
             Violation::new(format!("`Cluster::model` {}", in_one_line(&message)), [])
         })?;
-        self.is_undecided = verdict == Verdict::Undecided;
-        let Verdict::Unexplained(index) = verdict else { return Ok(()) };
+        self.is_undecided = verdict == OrderResult::Undecided;
+        let OrderResult::Unexplained(index) = verdict else { return Ok(()) };
         let Completed { client, call, invoked, ended, reply } = &operations.completed[index];
         self.unexplained = Some(*ended);
         let reply = reply.as_ref().map_or_else(|| "refused".to_owned(), Reply::to_string);

@@ -39,7 +39,7 @@ pub(super) struct Operations {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Verdict {
+pub(super) enum OrderResult {
     Legal,
     /// The index of the first completed operation that no order reaches.
     Unexplained(usize),
@@ -85,7 +85,7 @@ pub(super) fn search<M: Clone + Ord>(
     operations: &Operations,
     initial: M,
     apply: &impl Fn(&mut M, Call) -> Option<Reply>,
-) -> Verdict {
+) -> OrderResult {
     let Operations { completed, pending } = operations;
     let position = Position { next: 0, ahead: BTreeSet::new(), state: initial };
     let progress = PENDING_COST * pending.len();
@@ -94,7 +94,7 @@ pub(super) fn search<M: Clone + Ord>(
     let mut budget = DETOURS_MAX + completed.len();
     let mut furthest = 0;
     while let Some(prefix) = open.pop() {
-        let Some(next) = completed.get(prefix.position.next) else { return Verdict::Legal };
+        let Some(next) = completed.get(prefix.position.next) else { return OrderResult::Legal };
         let earlier = visited.entry(prefix.position.clone()).or_default();
         // A prefix with fewer pending operations has all the continuations of this one.
         if earlier.iter().any(|used| used.is_subset(&prefix.pending)) {
@@ -102,7 +102,7 @@ pub(super) fn search<M: Clone + Ord>(
         }
         earlier.push(prefix.pending.clone());
         if budget == 0 {
-            return Verdict::Undecided;
+            return OrderResult::Undecided;
         }
         budget -= 1;
         furthest = furthest.max(prefix.position.next);
@@ -126,7 +126,7 @@ pub(super) fn search<M: Clone + Ord>(
             }
         }
     }
-    Verdict::Unexplained(furthest)
+    OrderResult::Unexplained(furthest)
 }
 
 #[cfg(test)]
@@ -140,7 +140,10 @@ mod tests {
     }
 
     /// The verdict on a stack. Each completed operation has its times, and the value that it pops.
-    fn verdict(completed: &[(&str, u64, u64, Option<i64>)], pending: &[(&str, u64)]) -> Verdict {
+    fn verdict(
+        completed: &[(&str, u64, u64, Option<i64>)],
+        pending: &[(&str, u64)],
+    ) -> OrderResult {
         let completed = completed.iter().map(|(text, invoked, ended, popped)| Completed {
             client: NodeId::new(0),
             call: call(text),
@@ -165,17 +168,17 @@ mod tests {
     fn only_concurrent_operations_can_swap() {
         let pop = ("pop", 5, 6, Some(1));
         let concurrent = [("push 1", 1, 3, None), ("push 2", 2, 4, None), pop];
-        assert_eq!(verdict(&concurrent, &[]), Verdict::Legal);
+        assert_eq!(verdict(&concurrent, &[]), OrderResult::Legal);
         let in_order = [("push 1", 1, 2, None), ("push 2", 3, 4, None), pop];
-        assert_eq!(verdict(&in_order, &[]), Verdict::Unexplained(2));
+        assert_eq!(verdict(&in_order, &[]), OrderResult::Unexplained(2));
     }
 
     #[test]
     fn a_pending_operation_takes_effect_at_most_once_and_after_its_invocation() {
         let pops = [("pop", 2, 3, None), ("pop", 4, 5, Some(1)), ("pop", 7, 8, Some(1))];
-        assert_eq!(verdict(&pops[..1], &[("push 1", 1)]), Verdict::Legal);
-        assert_eq!(verdict(&pops[..2], &[("push 1", 1)]), Verdict::Legal);
-        assert_eq!(verdict(&pops[..2], &[("push 1", 6)]), Verdict::Unexplained(1));
-        assert_eq!(verdict(&pops, &[("push 1", 1)]), Verdict::Unexplained(2));
+        assert_eq!(verdict(&pops[..1], &[("push 1", 1)]), OrderResult::Legal);
+        assert_eq!(verdict(&pops[..2], &[("push 1", 1)]), OrderResult::Legal);
+        assert_eq!(verdict(&pops[..2], &[("push 1", 6)]), OrderResult::Unexplained(1));
+        assert_eq!(verdict(&pops, &[("push 1", 1)]), OrderResult::Unexplained(2));
     }
 }

@@ -79,6 +79,7 @@ impl Document {
             let what = format!("a file can have at most {most} bytes; found {}", text.len());
             return Err(problem(None, what));
         }
+        // A test can pass a file to `Registry::parse` with `include_str!`, which keeps the mark.
         let written = text.trim_start_matches('\u{feff}');
         let text = &*plain_json(written);
         let value = serde_json::from_str(text).map_err(|error| {

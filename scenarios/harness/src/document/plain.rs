@@ -4,12 +4,11 @@ use std::borrow::Cow;
 
 use serde_json::Value;
 
-/// Replaces a byte order mark, comments and trailing commas with spaces, so that offsets and line
-/// numbers stay the same. Anything else, such as a comment without an end, is left to the parser.
+/// Replaces comments and trailing commas with spaces, so that offsets and line numbers stay the
+/// same. Anything else, such as a comment without an end, is left to the parser.
 pub fn plain_json(text: &str) -> Cow<'_, str> {
     let mut blanks = Vec::new();
-    let mut at = text.len() - text.trim_start_matches('\u{feff}').len();
-    blanks.extend((at > 0).then_some(0..at));
+    let mut at = 0;
     // The last comma, if it follows a value and no other value has begun since.
     let mut comma = None;
     let mut last = b'[';

@@ -11,6 +11,8 @@ use super::{BYTES_MAX, ENDS_EARLY, Problem};
 /// The path that stands for standard input.
 pub const STDIN: &str = "-";
 
+const OTHER_ENCODING: &str = "if it has another encoding, such as GBK or Latin-1, save it as UTF-8";
+
 /// The real paths of the files that this process has read.
 static READ: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
@@ -33,32 +35,42 @@ pub fn read(path: &str) -> Result<String, Problem> {
     read_at_most(path, BYTES_MAX)
 }
 
-/// Reads a text file of at most `most` bytes, or standard input for `-`. It can be UTF-8 or UTF-16,
-/// with a byte order mark or without.
+/// Reads a text file of at most `most` bytes, or standard input for `-`. It can be UTF-8, or UTF-16
+/// with a byte order mark.
 pub fn read_at_most(path: &str, most: usize) -> Result<String, Problem> {
     // A command can read its file twice, but a pipe has its data only once.
     static PIPED: OnceLock<Result<String, Problem>> = OnceLock::new();
-    let text = || decode(bytes_of(path, most)?);
+    let text = || decode(&bytes_of(path, most)?)?.strict();
     let text = if is_piped(path) { PIPED.get_or_init(text).clone() } else { text() };
     text.map_err(|problem| Problem { origin: Some(path.to_owned()), ..problem })
 }
 
-/// A text in which U+FFFD can stand for bytes that are not UTF-8.
+/// A text in which U+FFFD can stand for invalid bytes.
 #[derive(Debug)]
 pub struct Lossy {
     pub text: String,
     pub has_invalid_bytes: bool,
 }
 
+impl Lossy {
+    /// The text, or the position of its first invalid byte.
+    fn strict(self) -> Result<String, Problem> {
+        if !self.has_invalid_bytes {
+            return Ok(self.text);
+        }
+
+        let invalid = self.text.find(char::REPLACEMENT_CHARACTER).unwrap_or_default();
+        let is_last = self.text[invalid..].chars().count() == 1;
+        let hint = if is_last { ENDS_EARLY } else { OTHER_ENCODING };
+
+        let problem = Problem::new("this file is not UTF-8 or UTF-16 text").hint(hint.to_owned());
+        Err(Problem { position: Some(position(&self.text, invalid)), ..problem })
+    }
+}
+
 /// Like [`read_at_most`], for a log in which some lines can have another encoding.
 pub fn read_lossy(path: &str, most: usize) -> Result<Lossy, Problem> {
-    let lossy = |bytes: Vec<u8>| {
-        if std::str::from_utf8(&bytes).is_ok() || !matches!(encoding(&bytes)?, Encoding::Utf8) {
-            return Ok(Lossy { text: decode(bytes)?, has_invalid_bytes: false });
-        }
-        Ok(Lossy { text: String::from_utf8_lossy(&bytes).into_owned(), has_invalid_bytes: true })
-    };
-    let text = bytes_of(path, most).and_then(lossy);
+    let text = bytes_of(path, most).and_then(|bytes| decode(&bytes));
     text.map_err(|problem| Problem { origin: Some(path.to_owned()), ..problem })
 }
 
@@ -103,56 +115,15 @@ fn read_to_end(source: impl Read, mut bytes: Vec<u8>, most: usize) -> Result<Vec
     Ok(bytes)
 }
 
-enum Encoding {
-    Utf8,
-    /// With the function that reads one unit.
-    Utf16(fn([u8; 2]) -> u16),
-}
-
-/// Every format begins with an ASCII character, which shows UTF-16 without a byte order mark.
-fn encoding(bytes: &[u8]) -> Result<Encoding, Problem> {
-    match bytes {
-        [0x1f, 0x8b, ..] | [b'P', b'K', 3, 4, ..] => {
-            let hint = "unpack it first; `-` reads from a pipe".to_owned();
-            Err(Problem::new("this file is compressed").hint(hint))
-        }
-        [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => Err(not_text("")),
-        [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => Ok(Encoding::Utf16(u16::from_le_bytes)),
-        [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => Ok(Encoding::Utf16(u16::from_be_bytes)),
-        _ => Ok(Encoding::Utf8),
+fn decode(bytes: &[u8]) -> Result<Lossy, Problem> {
+    if matches!(bytes, [0x1f, 0x8b, ..] | [b'P', b'K', 3, 4, ..]) {
+        let hint = "unpack it first; `-` reads from a pipe".to_owned();
+        return Err(Problem::new("this file is compressed").hint(hint));
     }
-}
 
-fn decode(bytes: Vec<u8>) -> Result<String, Problem> {
-    let mut text = match encoding(&bytes)? {
-        Encoding::Utf16(unit) => of_utf_16(&bytes, unit)?,
-        Encoding::Utf8 => String::from_utf8(bytes).map_err(|error| {
-            let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
-            let problem = not_text(&String::from_utf8_lossy(valid));
-            let ends_in_character = error.utf8_error().error_len().is_none();
-            if ends_in_character { problem.hint(ENDS_EARLY.to_owned()) } else { problem }
-        })?,
-    };
-    if text.starts_with('\u{feff}') {
-        text.remove(0);
-    }
-    Ok(text)
-}
-
-fn of_utf_16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, Problem> {
-    let (pairs, rest) = bytes.as_chunks();
-    let mut text = String::new();
-    for letter in char::decode_utf16(pairs.iter().copied().map(unit)) {
-        text.push(letter.map_err(|_| not_text(&text))?);
-    }
-    if rest.is_empty() { Ok(text) } else { Err(not_text(&text)) }
-}
-
-/// The problem of a file that is `valid` up to some byte.
-fn not_text(valid: &str) -> Problem {
-    let problem = Problem::new("this file is not UTF-8 or UTF-16 text");
-    Problem { position: Some(position(valid, valid.len())), ..problem }
-        .hint("if it has another encoding, such as GBK or Latin-1, save it as UTF-8".to_owned())
+    // A byte order mark selects its own encoding, and is removed.
+    let (text, _, has_invalid_bytes) = encoding_rs::UTF_8.decode(bytes);
+    Ok(Lossy { text: text.into_owned(), has_invalid_bytes })
 }
 
 /// True for a named pipe: opening one without a writer blocks.
@@ -183,21 +154,23 @@ mod tests {
 
     #[test]
     fn each_encoding_gives_the_same_text() {
-        for text in [TEXT.to_owned(), format!("\u{feff}{TEXT}")] {
-            let little = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-            let big = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
-            for bytes in [text.into_bytes(), little, big] {
-                assert_eq!(decode(bytes).unwrap(), TEXT);
-            }
+        let marked = format!("\u{feff}{TEXT}");
+        let little = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let big = marked.encode_utf16().flat_map(u16::to_be_bytes).collect();
+
+        for bytes in [TEXT.into(), marked.into_bytes(), little, big] {
+            assert_eq!(decode(&bytes).unwrap().strict().unwrap(), TEXT);
         }
     }
 
     #[test]
     fn the_first_invalid_byte_is_located() {
-        for (bytes, line, column) in
-            [(&b"{\n \"\xc4\xd4\xc1\xd1\""[..], 2, 3), (b"a\0b\0c", 1, 3), (b"a\0\0\xd8", 1, 2)]
-        {
-            let position = decode(bytes.to_vec()).unwrap_err().position.unwrap();
+        for (bytes, line, column) in [
+            (&b"{\n \"\xc4\xd4\xc1\xd1\""[..], 2, 3),
+            (b"\xff\xfea\0b\0c", 1, 3),
+            (b"\xff\xfea\0\0\xd8", 1, 2),
+        ] {
+            let position = decode(bytes).unwrap().strict().unwrap_err().position.unwrap();
             assert_eq!((position.line, position.column), (line, column));
         }
     }

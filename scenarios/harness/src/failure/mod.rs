@@ -8,7 +8,7 @@
 //!   conditions are also replaced by times, and its selectors by nodes.
 //! - A **nearby** run has another seed, or shifted steps and operations.
 //! - The **origin** is the scenario file in which the failure was found.
-//! - The `Finding` of this module is the result of a replay, not one of the judge.
+//! - A `Recurrence` says whether a replay has shown the violation again.
 //!
 //! # Stages
 //!
@@ -56,15 +56,15 @@ mod without_chance;
 
 pub(crate) use cause::{Cause, place_of_panic};
 pub use folder::{Contents, Skipped, entries};
-pub use mutants::{Repeat, Stage, Verdict, catch, hunt, stages};
+pub use mutants::{MutantResult, Repeat, Stage, catch, hunt, stages};
 pub(crate) use of_test::{CARGO_TEST, REPLAY, replay_command};
 pub use origin::Followed;
-pub use recheck::{Finding, Recheck, recheck};
+pub use recheck::{Recheck, Recurrence, recheck};
 pub use regression::{
     FailureFiles, Regression, accept_command, changed_command, failure_files, in_file, replay,
 };
 pub(crate) use shrink::shrink_roughly;
-pub use shrink::{Small, shrink, shrink_until, shrink_with_progress};
+pub use shrink::{Small, shrink, shrink_until};
 pub use why::curve;
 pub use without_chance::concrete;
 

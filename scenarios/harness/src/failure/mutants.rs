@@ -18,7 +18,7 @@ const SEEDS_OF_STORIES: u64 = 4;
 
 /// The result of one mutant.
 #[derive(Clone, Debug, Serialize)]
-pub struct Verdict {
+pub struct MutantResult {
     pub protocol: &'static str,
     pub name: &'static str,
     pub class: &'static str,
@@ -47,7 +47,7 @@ pub struct Verdict {
     pub problem: Option<Problem>,
 }
 
-impl Verdict {
+impl MutantResult {
     /// True if the result is that of its class.
     pub fn is_right(&self) -> bool {
         let is_equivalent = self.reason.is_some();
@@ -110,7 +110,7 @@ pub fn hunt(
     (from, to): (u64, u64),
     workers: &Workers,
     command: &dyn Fn(&Scenario, &str, u64) -> String,
-) -> Result<Verdict, Problem> {
+) -> Result<MutantResult, Problem> {
     catch(protocol, info, stages, (from, to), workers, Some(command))
 }
 
@@ -125,7 +125,7 @@ pub fn catch(
     (from, to): (u64, u64),
     workers: &Workers,
     command: Option<Repeat<'_>>,
-) -> Result<Verdict, Problem> {
+) -> Result<MutantResult, Problem> {
     let began = Clock::now();
     let stages = stages_of(info, stages);
     let n = u64::try_from(stages.len()).unwrap_or(u64::MAX);
@@ -147,7 +147,7 @@ pub fn catch(
         MutantClass::Equivalent(reason) => Some(reason),
         MutantClass::Bug | MutantClass::ExpectedFinding => None,
     };
-    let mut verdict = Verdict {
+    let mut verdict = MutantResult {
         protocol,
         name: info.mutant.0,
         class: class(info),
@@ -166,7 +166,7 @@ pub fn catch(
     };
     let Some((stage, offset, Violations { declared, .. })) = catch else {
         let names: BTreeSet<_> = found.into_iter().flat_map(|(.., one)| one.undeclared).collect();
-        return Ok(Verdict { undeclared: names.into_iter().collect(), ..verdict });
+        return Ok(MutantResult { undeclared: names.into_iter().collect(), ..verdict });
     };
     let seed = from + offset;
     if let Some(command) = command {

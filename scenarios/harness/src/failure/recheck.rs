@@ -13,7 +13,7 @@ use crate::sweep::Workers;
 /// What became of a failure.
 #[derive(Debug)]
 pub struct Recheck {
-    pub finding: Finding,
+    pub finding: Recurrence,
     /// The failure as its file has it.
     recorded: Failure,
     expectation: crate::run::Expectation,
@@ -31,7 +31,7 @@ pub struct Recheck {
 
 /// The most important result of a run and the runs near it. Each `Failure` is a run that shows it.
 #[derive(Debug)]
-pub enum Finding {
+pub enum Recurrence {
     /// The run violates the invariant again.
     Again(Failure),
     /// A nearby run does.
@@ -78,36 +78,43 @@ pub fn recheck(
     Ok(Recheck { finding, recorded, expectation, digest, is_accepted, searched, held, limited })
 }
 
-fn finding(failure: &Failure, outcome: &Outcome, again: Option<Failure>, near: Search) -> Finding {
+fn finding(
+    failure: &Failure,
+    outcome: &Outcome,
+    again: Option<Failure>,
+    near: Search,
+) -> Recurrence {
     if let Some(again) = again.clone().filter(|again| again.exemption.is_none()) {
-        return Finding::Again(again);
+        return Recurrence::Again(again);
     }
     if let Some(nearby) = near.again {
-        return Finding::Nearby(nearby);
+        return Recurrence::Nearby(nearby);
     }
     if let Some(again) = again.clone()
         && failure.shows_known_limit()
     {
-        return Finding::KnownLimit(again);
+        return Recurrence::KnownLimit(again);
     }
     let other = failure.other_violations(outcome).next();
     let other = other.and_then(|name| failure.clone().about(name).with_outcome(outcome));
     let problem = other
-        .map(Finding::Other)
-        .or(near.other.map(Finding::OtherNearby))
-        .or(near.panic.map(Finding::PanicNearby))
-        .or(again.map(Finding::KnownLimit))
+        .map(Recurrence::Other)
+        .or(near.other.map(Recurrence::OtherNearby))
+        .or(near.panic.map(Recurrence::PanicNearby))
+        .or(again.map(Recurrence::KnownLimit))
         .or(match near.limit {
-            Some(limit) if failure.may_show_known_limit() => Some(Finding::Nearby(limit)),
+            Some(limit) if failure.may_show_known_limit() => Some(Recurrence::Nearby(limit)),
             _ => None,
         });
     let own = outcome.invariants.iter().find(|result| result.name == failure.invariant);
     // Only a run that panics has a result for the assertions of its nodes.
     let status = own.map_or(Status::Held, InvariantResult::status);
     problem.unwrap_or(match outcome.stopped {
-        Stopped::EventLimit | Stopped::MailLimit => Finding::Stopped,
-        Stopped::Time | Stopped::Quiet if status == Status::Held || near.held > 0 => Finding::Held,
-        Stopped::Time | Stopped::Quiet => Finding::NotJudged(status),
+        Stopped::EventLimit | Stopped::MailLimit => Recurrence::Stopped,
+        Stopped::Time | Stopped::Quiet if status == Status::Held || near.held > 0 => {
+            Recurrence::Held
+        }
+        Stopped::Time | Stopped::Quiet => Recurrence::NotJudged(status),
     })
 }
 
@@ -115,31 +122,31 @@ impl Recheck {
     /// `Met` if the bug is gone, and `NotMet` if a run violates an invariant.
     pub fn judgment(&self) -> Judgment {
         match self.finding {
-            Finding::Held => Judgment::Met,
-            Finding::KnownLimit(_) if self.recorded.accepts_limits() => Judgment::Met,
-            Finding::NotJudged(_) if self.is_accepted => Judgment::Met,
-            Finding::NotJudged(_) | Finding::Stopped => Judgment::Undecided,
-            Finding::Again(_)
-            | Finding::Nearby(_)
-            | Finding::Other(_)
-            | Finding::OtherNearby(_)
-            | Finding::PanicNearby(_)
-            | Finding::KnownLimit(_) => Judgment::NotMet,
+            Recurrence::Held => Judgment::Met,
+            Recurrence::KnownLimit(_) if self.recorded.accepts_limits() => Judgment::Met,
+            Recurrence::NotJudged(_) if self.is_accepted => Judgment::Met,
+            Recurrence::NotJudged(_) | Recurrence::Stopped => Judgment::Undecided,
+            Recurrence::Again(_)
+            | Recurrence::Nearby(_)
+            | Recurrence::Other(_)
+            | Recurrence::OtherNearby(_)
+            | Recurrence::PanicNearby(_)
+            | Recurrence::KnownLimit(_) => Judgment::NotMet,
         }
     }
 
     /// The nearby run that shows the finding, if the recorded one does not.
     pub const fn nearby(&self) -> Option<&Failure> {
         match &self.finding {
-            Finding::Nearby(run) | Finding::OtherNearby(run) | Finding::PanicNearby(run) => {
-                Some(run)
-            }
-            Finding::Again(_)
-            | Finding::Other(_)
-            | Finding::KnownLimit(_)
-            | Finding::Stopped
-            | Finding::NotJudged(_)
-            | Finding::Held => None,
+            Recurrence::Nearby(run)
+            | Recurrence::OtherNearby(run)
+            | Recurrence::PanicNearby(run) => Some(run),
+            Recurrence::Again(_)
+            | Recurrence::Other(_)
+            | Recurrence::KnownLimit(_)
+            | Recurrence::Stopped
+            | Recurrence::NotJudged(_)
+            | Recurrence::Held => None,
         }
     }
 
@@ -149,17 +156,17 @@ impl Recheck {
         let mut accepted = Failure { accepted: Some(self.digest.clone()), ..self.recorded.clone() };
         match &self.finding {
             _ if accepted.mutant().is_some() => return None,
-            Finding::Nearby(run) if run.exemption.is_some() => {
+            Recurrence::Nearby(run) if run.exemption.is_some() => {
                 accepted.run["expect"]["exemptions"] = json!(true);
             }
-            Finding::KnownLimit(_) => accepted.run["expect"]["exemptions"] = json!(true),
-            Finding::Held | Finding::NotJudged(_) => {}
-            Finding::Again(_)
-            | Finding::Nearby(_)
-            | Finding::Other(_)
-            | Finding::OtherNearby(_)
-            | Finding::PanicNearby(_)
-            | Finding::Stopped => return None,
+            Recurrence::KnownLimit(_) => accepted.run["expect"]["exemptions"] = json!(true),
+            Recurrence::Held | Recurrence::NotJudged(_) => {}
+            Recurrence::Again(_)
+            | Recurrence::Nearby(_)
+            | Recurrence::Other(_)
+            | Recurrence::OtherNearby(_)
+            | Recurrence::PanicNearby(_)
+            | Recurrence::Stopped => return None,
         }
         Some(accepted)
     }
@@ -171,7 +178,7 @@ impl Recheck {
 
     /// True if the run violates its invariant because of a known limit.
     pub const fn still_violates(&self) -> bool {
-        matches!(self.finding, Finding::KnownLimit(_))
+        matches!(self.finding, Recurrence::KnownLimit(_))
     }
 
     /// True if it passes only because that violation has been accepted.
@@ -214,7 +221,7 @@ impl Recheck {
         if *limited > 0 {
             parts.push(format!("a known limit violates it in {limited}"));
         }
-        if matches!(self.finding, Finding::Held) {
+        if matches!(self.finding, Recurrence::Held) {
             if *held > 0 && *held + *limited < *searched {
                 parts.push("the others did not check it".to_owned());
             }
@@ -252,31 +259,35 @@ impl Recheck {
         };
         let place = |run: &Failure| format!(" in a nearby run with seed {}", run.seed);
         match &self.finding {
-            Finding::Again(run) | Finding::KnownLimit(run) => violated(run, "violated again", ""),
-            Finding::Nearby(run) => violated(run, "violated again", &place(run)),
-            Finding::Other(run) => format!("another invariant: {}", violated(run, "violated", "")),
-            Finding::OtherNearby(run) => {
+            Recurrence::Again(run) | Recurrence::KnownLimit(run) => {
+                violated(run, "violated again", "")
+            }
+            Recurrence::Nearby(run) => violated(run, "violated again", &place(run)),
+            Recurrence::Other(run) => {
+                format!("another invariant: {}", violated(run, "violated", ""))
+            }
+            Recurrence::OtherNearby(run) => {
                 format!("another invariant: {}", violated(run, "violated", &place(run)))
             }
-            Finding::PanicNearby(run) => {
+            Recurrence::PanicNearby(run) => {
                 format!("a nearby run with seed {} panics: {}", run.seed, run.why)
             }
-            Finding::Stopped => {
+            Recurrence::Stopped => {
                 format!("`{name}` is undecided: the run stopped at the limit of events")
             }
-            Finding::NotJudged(Status::Suspended) => {
+            Recurrence::NotJudged(Status::Suspended) => {
                 format!("`{name}` was not checked: the faults guarantee nothing")
             }
-            Finding::NotJudged(Status::Undecided) => {
+            Recurrence::NotJudged(Status::Undecided) => {
                 format!("`{name}` is undecided: {WHY_UNDECIDED}")
             }
-            Finding::NotJudged(_) => {
+            Recurrence::NotJudged(_) => {
                 format!("`{name}` was not checked: no event triggered a check")
             }
-            Finding::Held if self.limited > 0 || self.recorded.accepts_limits() => {
+            Recurrence::Held if self.limited > 0 || self.recorded.accepts_limits() => {
                 format!("`{name}` is violated in no run, known limits apart")
             }
-            Finding::Held => format!("`{name}` is no longer violated"),
+            Recurrence::Held => format!("`{name}` is no longer violated"),
         }
     }
 }

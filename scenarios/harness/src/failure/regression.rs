@@ -4,7 +4,7 @@ use std::path::Path;
 
 use reports::sweep::{Judgment, Replayed};
 
-use super::{Contents, Failure, Finding, Followed, Recheck, Skipped, recheck};
+use super::{Contents, Failure, Followed, Recheck, Recurrence, Skipped, recheck};
 use crate::check::Scenario;
 use crate::document::Problem;
 use crate::output::command;
@@ -62,7 +62,7 @@ pub fn replay(
         sentences.insert(usize::from(recheck.is_known_failure()), sentence);
     }
     let expectation = match (&recheck.finding, failure.mutant()) {
-        (Finding::Stopped, _) => Judgment::Undecided,
+        (Recurrence::Stopped, _) => Judgment::Undecided,
         (_, None) => recheck.judgment(),
         (finding, Some(mutant)) => {
             let judgment = judge_mutant(&failure, finding);
@@ -84,20 +84,20 @@ pub fn replay(
     })
 }
 
-fn judge_mutant(failure: &Failure, finding: &Finding) -> Judgment {
+fn judge_mutant(failure: &Failure, finding: &Recurrence) -> Judgment {
     match finding {
-        Finding::Again(_) | Finding::Nearby(_) => Judgment::Met,
+        Recurrence::Again(_) | Recurrence::Nearby(_) => Judgment::Met,
         // A limit that is new hides the mutant. Files without a digest do not state their limit.
-        Finding::KnownLimit(_) if failure.exemption.is_some() || failure.digest.is_none() => {
+        Recurrence::KnownLimit(_) if failure.exemption.is_some() || failure.digest.is_none() => {
             Judgment::Met
         }
-        Finding::NotJudged(_) => Judgment::Undecided,
-        Finding::KnownLimit(_)
-        | Finding::Other(_)
-        | Finding::OtherNearby(_)
-        | Finding::PanicNearby(_)
-        | Finding::Stopped
-        | Finding::Held => Judgment::NotMet,
+        Recurrence::NotJudged(_) => Judgment::Undecided,
+        Recurrence::KnownLimit(_)
+        | Recurrence::Other(_)
+        | Recurrence::OtherNearby(_)
+        | Recurrence::PanicNearby(_)
+        | Recurrence::Stopped
+        | Recurrence::Held => Judgment::NotMet,
     }
 }
 

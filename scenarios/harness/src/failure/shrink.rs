@@ -51,21 +51,11 @@ pub struct Small {
 
 /// Minimizes a failure.
 pub fn shrink(failure: &Failure, workers: &Workers) -> Result<Small, Problem> {
-    shrink_until(failure, workers, None)
+    shrink_until(failure, workers, None, |_, _| {})
 }
 
-/// Returns the smallest failure that is found before the deadline.
+/// Returns the smallest failure that is found before the deadline, and reports how far it has got.
 pub fn shrink_until(
-    failure: &Failure,
-    workers: &Workers,
-    deadline: Option<Clock>,
-) -> Result<Small, Problem> {
-    shrink_with_progress(failure, workers, deadline, |_, _| {})
-}
-
-/// The same for the command line, which shows how far it has got.
-#[doc(hidden)]
-pub fn shrink_with_progress(
     failure: &Failure,
     workers: &Workers,
     deadline: Option<Clock>,

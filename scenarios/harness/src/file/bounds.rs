@@ -30,7 +30,6 @@ pub(crate) const REPEATS_MAX: u32 = 1_000_000;
 pub(crate) const VARIANTS_MAX: usize = 1_000;
 
 /// Each limit by the name of what it bounds, for the reference.
-#[doc(hidden)]
 pub fn limits() -> Vec<(&'static str, String)> {
     vec![
         ("file size", format!("{} MiB", BYTES_MAX >> 20)),

@@ -53,7 +53,6 @@ impl Varied {
 
 impl super::ScenarioFile {
     /// True if it says what the figure of its lesson shows.
-    #[doc(hidden)]
     pub fn has_figure(&self) -> bool {
         self.figure
             .as_ref()
@@ -61,13 +60,11 @@ impl super::ScenarioFile {
     }
 
     /// True if the comparison of its systems is its figure.
-    #[doc(hidden)]
     pub fn has_comparison_figure(&self) -> bool {
         self.figure.as_ref().is_some_and(|figure| figure.comparison)
     }
 
     /// The charts, if they are the figure.
-    #[doc(hidden)]
     pub fn chart_figure(&self) -> Option<&ChartFigure> {
         self.figure.as_ref()?.chart.as_ref()
     }

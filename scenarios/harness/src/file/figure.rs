@@ -202,7 +202,6 @@ pub(crate) struct ShownFile {
 
 impl super::ScenarioFile {
     /// The captions, labels and headings of the figure, the result and the questions.
-    #[doc(hidden)]
     pub fn figure_texts(&self) -> impl Iterator<Item = &str> {
         let entries = self.figure.iter().flat_map(|figure| &figure.shows);
         let texts =

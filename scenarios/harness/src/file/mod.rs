@@ -45,7 +45,6 @@ mod upgrade;
 mod values;
 pub mod words;
 
-#[doc(hidden)]
 pub use bounds::limits;
 pub(crate) use bounds::{
     DURATION_MAX, EVENTS_MAX, FAULTS_MAX, NAME_MAX, NODES_MAX, OPERATIONS_MAX, REPEATS_MAX,
@@ -66,8 +65,7 @@ pub use formats::is_failure_file;
 pub(crate) use formats::{FAILURE_FORMAT, FORMAT, check_newer_failure, is_failure};
 pub(crate) use operation::{DELETE, delete, operation_name};
 pub use renamed::{
-    Named, OLD_PROTOCOLS, RENAMED, Renamed, current_command, current_key, current_name,
-    current_variant,
+    Named, OLD_PROTOCOLS, current_command, current_key, current_name, current_variant,
 };
 pub(crate) use scenario::{EpilogueFile, FIELDS, OwnStep};
 pub use scenario::{
@@ -81,7 +79,7 @@ pub use step::{
 pub(crate) use topology::{RoomLinkFile, TopologyFile};
 pub use translations::Lang;
 pub use translations::table;
-pub(crate) use upgrade::{Change, in_current_format, or_old_fields};
+pub(crate) use upgrade::{in_current_format, or_old_fields};
 pub use upgrade::{is_outdated, upgrade};
 pub(crate) use values::Exemptions;
 pub use values::Holds;

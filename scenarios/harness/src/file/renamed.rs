@@ -1,5 +1,5 @@
-//! The names of format 1 that have changed. Conversions of files and hidden aliases of the command
-//! line both come from this table.
+//! The names of format 1 that have changed. Old scenarios, failures and summaries are converted
+//! with this table.
 
 use serde_json::Value;
 
@@ -18,17 +18,14 @@ pub enum Named {
     Invariant,
     /// A variant of this scenario.
     Variant(&'static str),
-    /// A flag of this command.
-    Flag(&'static str),
 }
 
 /// A name of format 1 with its current name.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
-pub struct Renamed {
-    pub named: Named,
-    pub old: &'static str,
-    pub new: &'static str,
+struct Renamed {
+    named: Named,
+    old: &'static str,
+    new: &'static str,
 }
 
 macro_rules! table {
@@ -37,7 +34,7 @@ macro_rules! table {
     };
 }
 
-pub const RENAMED: &[Renamed] = table! {
+const RENAMED: &[Renamed] = table! {
     Key(&[]) => { "cast" => "nodes" }
     Key(&["topology"]) => { "data_centres" => "data_centers" }
     Key(&["expect"]) => { "breaks" => "violates", "may-break" => "may-violate" }
@@ -100,7 +97,6 @@ pub const RENAMED: &[Renamed] = table! {
     }
     Variant("txn3-chaos") => { "skeen-in-the-wild" => "skeen-with-partitions" }
     Variant("txn3-coordinator-crash") => { "in-doubt-forever" => "restarted-participant" }
-    Flag("shrink") => { "promise" => "invariant" }
 };
 
 /// The protocols of format 1. Any other one may use an old name for an invariant or a state.

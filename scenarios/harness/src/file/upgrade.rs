@@ -88,35 +88,6 @@ pub fn upgrade(document: &Document) -> Result<Option<String>, Problem> {
     Ok(text)
 }
 
-/// A value for a field of a scenario, as `--set` gives it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Change {
-    pub(crate) path: String,
-    pub(crate) value: Value,
-}
-
-impl Change {
-    /// The change without names of format 1, unless `scenario` may give them a meaning of its own.
-    pub(crate) fn in_current_format(self, scenario: &Value) -> Self {
-        // This action has no key any more: its step has no action.
-        if let Some(step) = self.path.strip_suffix(".do.look") {
-            return Self { path: format!("{step}.do"), value: Value::Null };
-        }
-        let file = json!({ "format": FORMAT, "variants": [{ "set": { &self.path: self.value } }] });
-        let text = file.to_string();
-        let mut upgrade = Upgrade::of(&text, &file);
-        upgrade.has_old_protocols = has_only_old_protocols(scenario);
-        upgrade.known_names = Some(scenario);
-        upgrade.renames_selectors = true;
-        let upgraded = upgrade.edit(&text).text.and_then(|text| serde_json::from_str(&text).ok());
-        let upgraded: Value = upgraded.unwrap_or_default();
-        match upgraded["variants"][0]["set"].as_object().and_then(|set| set.iter().next()) {
-            Some((path, value)) => Self { path: path.clone(), value: value.clone() },
-            None => self,
-        }
-    }
-}
-
 /// The edits of one text.
 struct Upgrade<'t> {
     text: &'t str,
@@ -126,8 +97,6 @@ struct Upgrade<'t> {
     /// True if invariants and states can have their old names.
     has_old_protocols: bool,
     renames_selectors: bool,
-    /// A scenario whose names of nodes are no selectors.
-    known_names: Option<&'t Value>,
     defaults: Option<OldDefaults<'t>>,
     edits: Vec<Edit>,
     moved: Vec<Moved>,
@@ -153,7 +122,6 @@ impl<'t> Upgrade<'t> {
             format: &scenario["format"],
             has_old_protocols: is_old && has_only_old_protocols(scenario),
             renames_selectors: is_old,
-            known_names: None,
             defaults: has_old_defaults.then(|| OldDefaults::new(text, scenario)),
             edits: Vec::new(),
             moved: Vec::new(),
@@ -206,19 +174,10 @@ impl<'t> Upgrade<'t> {
             ["steps", _, "do" | "bind" | "when", ..] | ["chaos", "core", ..]
                 if self.renames_selectors =>
             {
-                self.rename_selector(found);
+                self.replace_string(found, |name| current_name(Named::Selector, name).to_owned());
             }
             _ => {}
         }
-    }
-
-    fn rename_selector(&mut self, found: &Found<'_>) {
-        let scenario = self.known_names;
-        self.replace_string(found, |name| {
-            let new = current_name(Named::Selector, name);
-            let is_own = new != name && scenario.is_some_and(|scenario| defines(scenario, name));
-            if is_own { name } else { new }.to_owned()
-        });
     }
 
     /// The path of a value in its scenario; that of a value outside it begins with `failure`. A
@@ -316,16 +275,6 @@ impl<'t> Upgrade<'t> {
     fn json(&self, range: &Range<usize>) -> Value {
         serde_json::from_str(&self.text[range.clone()]).unwrap_or_default()
     }
-}
-
-/// True if a node, a place or a bound name of a scenario may be called `name`.
-fn defines(scenario: &Value, name: &str) -> bool {
-    let each = |list: &str, field: &'static str| {
-        scenario[list].as_array().into_iter().flatten().map(move |entry| &entry[field])
-    };
-    let shared = [&scenario["nodes"], &scenario["topology"]];
-    let mut parts = shared.into_iter().chain(each("systems", "nodes")).chain(each("steps", "bind"));
-    parts.any(|part| part.to_string().contains(&json!(name).to_string()))
 }
 
 /// True for the path of a change in a variant.
@@ -494,27 +443,5 @@ mod tests {
         let file =
             upgraded_value(&json!({"cast": [], "systems": [], "steps": [step("everybody")]}));
         assert_eq!(file["steps"][0], step("all nodes"));
-    }
-
-    #[test]
-    fn change_keeps_the_names_that_its_scenario_may_define() {
-        let old = json!({"systems": [{"protocol": "raft"}]});
-        let own = json!({"systems": [{"protocol": "mine"}], "nodes": [{"name": "everybody"}]});
-        let change = |path: &str, value: Value| Change { path: path.to_owned(), value };
-        let invariant = change("expect.breaks", json!(["finality"]));
-        let selector = change("steps[0].do.calm-cpu.node", json!("everybody"));
-        let look = change("steps.4.do.look", json!({}));
-        let keyed = json!({"systems": [], "workload": [{"keys": ["everybody"]}]});
-        let cases = [
-            (&look, &old, change("steps.4.do", Value::Null)),
-            (&selector, &keyed, change("steps.0.do.clear-cpu.node", json!("all nodes"))),
-            (&invariant, &old, change("expect.violates", json!(["integrity"]))),
-            (&invariant, &own, change("expect.violates", json!(["finality"]))),
-            (&selector, &old, change("steps.0.do.clear-cpu.node", json!("all nodes"))),
-            (&selector, &own, change("steps.0.do.clear-cpu.node", json!("everybody"))),
-        ];
-        for (typed, scenario, expected) in cases {
-            assert_eq!(typed.clone().in_current_format(scenario), expected);
-        }
     }
 }

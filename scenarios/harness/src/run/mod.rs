@@ -41,7 +41,6 @@ mod typed_nodes;
 mod workload;
 
 pub use compat::judge;
-#[doc(hidden)]
 pub use compat::{LAG_MS, UNSERVED_CHECKS};
 pub(crate) use incident::Observations;
 pub use judge::expectation::Expectation;

@@ -72,7 +72,6 @@ pub struct Prepared {
     /// The reasons for which the protocol rejects an operation because of its state.
     pub refusals: &'static [&'static str],
     /// The names of the facts of the protocol.
-    #[doc(hidden)]
     pub facts: &'static [&'static str],
 
     // How a run is told.
@@ -85,10 +84,8 @@ pub struct Prepared {
     /// What the file says about captions and the figure.
     pub(super) narration: Narration,
     /// Likely mistakes that do not keep the scenario from running.
-    #[doc(hidden)]
     pub warnings: Vec<Problem>,
     /// Valid settings that can never work. Unlike `warnings`, a seed may draw them.
-    #[doc(hidden)]
     pub futile_settings: Vec<Problem>,
 
     // For seeds that draw their own faults or settings.
@@ -97,7 +94,6 @@ pub struct Prepared {
     /// Present if each seed draws a scenario of its own; see [`Self::searched`].
     pub(super) search: Option<Box<SearchStart>>,
     /// What random settings may violate.
-    #[doc(hidden)]
     pub exemptions: Vec<Exemption>,
     /// Why random settings guarantee no progress, if they do not.
     pub(crate) no_progress: Option<&'static str>,

@@ -14,37 +14,31 @@ impl Prepared {
     }
 
     /// What external programs wrote to stderr in the latest run, with the names of their nodes.
-    #[doc(hidden)]
     pub fn logs(&self) -> Vec<(String, Vec<u8>)> {
         self.logs.as_ref().and_then(|logs| Some(logs.lock().ok()?.clone())).unwrap_or_default()
     }
 
     /// The position of the first entry of `figure.shows` that a recorded run lacks.
-    #[doc(hidden)]
     pub fn missing_decisive_event(&self, trace: &Trace) -> Option<usize> {
         self.narration.figure.missing(trace)
     }
 
     /// The positions of the entries of `figure.questions` that a recorded run does not answer.
-    #[doc(hidden)]
     pub fn unanswered_questions(&self, trace: &Trace) -> Vec<usize> {
         self.narration.figure.unanswered(trace)
     }
 
     /// The names under which a run can have a violation.
-    #[doc(hidden)]
     pub fn violable(&self) -> impl Iterator<Item = &'static str> + Clone + use<> {
         self.invariants.iter().map(|info| info.name).chain([InvariantResult::ASSERTIONS])
     }
 
     /// Runs `seed` so that the invariants get all steps, whatever they declare.
-    #[doc(hidden)]
     pub fn with_every_step(&self, seed: u64) -> Outcome {
         self.runner.varied(seed, Variation::EveryStep, Recording::Nothing.into()).0
     }
 
     /// The steps and operations drawn for `seed`.
-    #[doc(hidden)]
     pub fn drawn(&self, seed: u64) -> Drawn {
         let Some(searched) = self.searched(seed) else { return self.runner.drawn(seed) };
         let own_steps = self.value["steps"].as_array().map_or(0, Vec::len);
@@ -54,13 +48,11 @@ impl Prepared {
     }
 
     /// The faults of a run, under the names of `chaos.kinds`.
-    #[doc(hidden)]
     pub fn faults(&self, outcome: &Outcome) -> Vec<FaultCount> {
         self.runner.faults(outcome)
     }
 
     /// True if it expects replies, final states or measurements, which random settings drop.
-    #[doc(hidden)]
     pub fn states_an_incident(&self) -> bool {
         !self.incident.is_empty()
     }
@@ -71,7 +63,6 @@ impl Prepared {
     }
 
     /// What the clients see in the run of `seed`. No invariant is checked.
-    #[doc(hidden)]
     pub fn history(&self, seed: u64) -> History {
         match self.searched(seed) {
             Some(searched) => searched.prepared.history(seed),
@@ -95,7 +86,6 @@ impl Prepared {
     }
 
     /// Runs with other times and records only `facts`.
-    #[doc(hidden)]
     pub fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace) {
         self.runner.emitted(seed, facts, timetable)
     }

@@ -6,7 +6,6 @@ use super::prepared::Prepared;
 
 impl Prepared {
     /// A scenario with the same run and no other system. It expects that all invariants hold.
-    #[doc(hidden)]
     pub fn standalone(&self, seed: u64) -> Value {
         if let Some(searched) = self.searched(seed) {
             return searched.prepared.standalone(seed);

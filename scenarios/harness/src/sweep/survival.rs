@@ -9,7 +9,6 @@ use crate::run::first_fatal_loss;
 
 impl Sweep<'_> {
     /// Tries each loss that the system must survive, and adds the result to a judged summary.
-    #[doc(hidden)]
     pub fn add_losses(&self, summary: &mut SweepSummary) -> Result<(), Problem> {
         // After a timeout or an interrupt, nobody wants to wait for more runs.
         if summary.timed_out.is_some() || summary.seeds.run == 0 {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use clap_complete::{Shell, generate};
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 
 use super::command_line;
 use crate::catalog;

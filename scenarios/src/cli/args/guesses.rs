@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 use reports::program::{PROGRAM, quoted};
 
 use super::has_option;

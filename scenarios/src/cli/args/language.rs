@@ -1,7 +1,7 @@
 //! The options that choose a language.
 
-use partitura::document::Problem;
-use partitura::file::Lang;
+use partitura::internal::document::Problem;
+use partitura::internal::file::Lang;
 
 use crate::lang::Translations;
 

@@ -357,8 +357,8 @@ pub(crate) struct MutantsArguments {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
     pub(super) jobs: Option<u16>,
     /// Output format: text or json
-    #[arg(long, value_enum, hide_possible_values = true, default_value_t = MutantsFormat::Text)]
-    pub(super) format: MutantsFormat,
+    #[arg(long, value_enum, hide_possible_values = true, default_value_t = Format::Text)]
+    pub(super) format: Format,
     /// Content of the text: brief, or full for a line about each mutant
     #[arg(long, value_enum, value_name = "LEVEL", hide_possible_values = true)]
     #[arg(default_value = "brief")]
@@ -369,17 +369,6 @@ pub(crate) struct MutantsArguments {
     /// Directory for the minimized failure of each mutant
     #[arg(long, short, value_name = "DIR")]
     pub(super) out: Option<PathBuf>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(super) enum MutantsFormat {
-    /// For people
-    Text,
-    /// For programs
-    Json,
-    /// A table without times and seeds
-    #[value(hide = true)]
-    Markdown,
 }
 
 #[derive(Debug, Args)]

@@ -3,7 +3,7 @@
 use std::str::FromStr;
 use std::time::Duration;
 
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 use reports::sweep::Whole;
 
 /// The seeds from `from` to `to - 1`.

@@ -1,10 +1,10 @@
 //! `--search`, which stands for a change of `chaos.search`, and what a seed has drawn.
 
 use partitura::Scenario;
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
+use partitura::internal::run::Randomized;
 
 use super::Detail;
-use crate::scenario::Randomized;
 
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(crate) struct SearchArguments {

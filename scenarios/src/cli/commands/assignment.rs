@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 use reports::program::{PROGRAM, quoted};
 use serde_json::Value;
 

@@ -4,10 +4,10 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 use indicatif::{ProgressBar, ProgressStyle};
-use partitura::Problem;
-use partitura::output::command::quoted;
-use partitura::output::files::Drafts;
-use partitura::sweep::Workers;
+use partitura::internal::output::command::quoted;
+use partitura::internal::output::files::Drafts;
+use partitura::internal::sweep::Workers;
+use partitura::{Problem, Scenario};
 use partitura_audit::{
     Audit, Credentials, Input, Limits, Output, Request, Seeds, Snapshot, Target, wrapped,
 };
@@ -20,7 +20,6 @@ use crate::cli::args::ranges::SeedRange;
 use crate::cli::notes::advice;
 use crate::cli::written::folder;
 use crate::cli::{input, progress};
-use crate::scenario::Scenario;
 
 const SEEDS_MAX: u64 = 10_000;
 

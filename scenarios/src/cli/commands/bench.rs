@@ -3,9 +3,10 @@
 
 use std::time::Duration;
 
-use partitura::document::Problem;
-use partitura::run::{Prepared, prepare, run};
-use partitura::sweep::cpu_time;
+use partitura::Scenario;
+use partitura::internal::document::Problem;
+use partitura::internal::run::{Prepared, prepare, run};
+use partitura::internal::sweep::cpu_time;
 use reports::sweep::count;
 use serde::Serialize;
 use sim_engine::Recording;
@@ -14,7 +15,6 @@ use crate::cli::answer::Answer;
 use crate::cli::args::{BenchArguments, Format};
 use crate::cli::notes::advice;
 use crate::cli::{input, output, panic};
-use crate::scenario::Scenario;
 
 #[expect(clippy::disallowed_types, reason = "a benchmark measures real time")]
 type Clock = std::time::Instant;

@@ -2,14 +2,14 @@
 
 use std::fmt::Write;
 
-use partitura::document::Problem;
-use partitura::sweep::Workers;
+use partitura::internal::document::Problem;
+use partitura::internal::sweep::Workers;
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET};
 use crate::cli::args::{ConformArguments, Format};
 use crate::cli::notes::advice;
 use crate::cli::output;
-use crate::conform::{Conformity, Recording, Verdict, conform, judge_together};
+use crate::conform::{Conformance, Conformity, Recording, conform, judge_together};
 
 /// The most seeds: all runs are kept in memory until they are compared.
 const SEEDS_MAX: u64 = 100_000;
@@ -40,9 +40,9 @@ pub(crate) fn answer(arguments: &ConformArguments) -> Result<Answer, Problem> {
         (Format::Text, all) => all.iter().map(text).chain([summary(all)]).collect(),
     };
     let code = match all.iter().map(|one| one.verdict).max() {
-        Some(Verdict::Conforms) => MET,
-        Some(Verdict::Undecided) => UNDECIDED,
-        Some(Verdict::NothingCompared | Verdict::Differs) | None => UNMET,
+        Some(Conformance::Conforms) => MET,
+        Some(Conformance::Undecided) => UNDECIDED,
+        Some(Conformance::NothingCompared | Conformance::Differs) | None => UNMET,
     };
     let mut answer = Answer { out, code, ..Answer::default() };
     if code == UNMET && seeds.end - seeds.start < SEEDS_USUAL {
@@ -59,11 +59,11 @@ fn summary(all: &[Conformity]) -> String {
 
 fn headline(one: &Conformity) -> String {
     let (sign, verdict) = match one.verdict {
-        Verdict::Conforms => ("✓", "conforms"),
-        Verdict::Undecided if one.not_played.is_empty() => ("?", "undecided (too few runs)"),
-        Verdict::Undecided => ("?", "undecided (played in part)"),
-        Verdict::NothingCompared => ("✕", "does not conform (nothing to compare)"),
-        Verdict::Differs => ("✕", "does not conform"),
+        Conformance::Conforms => ("✓", "conforms"),
+        Conformance::Undecided if one.not_played.is_empty() => ("?", "undecided (too few runs)"),
+        Conformance::Undecided => ("?", "undecided (played in part)"),
+        Conformance::NothingCompared => ("✕", "does not conform (nothing to compare)"),
+        Conformance::Differs => ("✕", "does not conform"),
     };
     let same = one.runs_with_the_same_orders;
     let extent = match one.seeds.run {

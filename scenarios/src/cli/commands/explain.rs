@@ -2,8 +2,8 @@
 //! entry of the reference.
 
 use clap::Args;
-use partitura::document::{Problem, suggest};
-use partitura::file::{Lang, Named, RECOVERY_ACTIONS, current_name};
+use partitura::internal::document::{Problem, suggest};
+use partitura::internal::file::{Lang, RECOVERY_ACTIONS};
 use reports::lang;
 use sim_engine::{Fault, InvariantInfo, MutantClass, MutantInfo};
 
@@ -64,10 +64,6 @@ pub(crate) fn answer(arguments: &ExplainArguments) -> Result<Answer, Problem> {
 fn named(name: &str, pages: &[Page]) -> Vec<String> {
     let all = index::all();
     let mut meanings = meanings(name, &all);
-    if meanings.is_empty() {
-        let current = current_name(Named::Action, current_name(Named::Invariant, name));
-        meanings = self::meanings(current, &all);
-    }
     let entries = search::find(pages, name).into_iter();
     // A fault has been explained with its scenario.
     let is_fault = faults().any(|(fault, _)| plain(fault) == plain(name));
@@ -325,6 +321,7 @@ mod tests {
     use sim_engine::Protocol;
 
     use super::*;
+    use crate::registry::shipped;
 
     #[test]
     fn every_drawn_fault_is_explained() {
@@ -363,7 +360,7 @@ mod tests {
                 .into_iter()
                 .flatten();
             assert!(all.any(|info| info.mutant.0 == mutant), "{mutant}");
-            assert!(crate::scenario::Scenario::load(scenario).is_ok(), "{scenario}");
+            assert!(shipped().load(scenario).is_ok(), "{scenario}");
         }
     }
 }

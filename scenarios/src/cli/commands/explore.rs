@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
-use partitura::Problem;
-use partitura::explore::{Explored, Found, Search};
-use partitura::failure::entries;
-use partitura::sweep::{Clock, Workers, cpu_time, guarded};
+use partitura::internal::explore::{Explored, Found, Search};
+use partitura::internal::failure::entries;
+use partitura::internal::sweep::{Clock, Workers, cpu_time, guarded};
+use partitura::{Problem, Scenario};
 use reports::lang::{invariant_titles, padded, translate, wrap_columns};
 use reports::program::{PROGRAM, terminal_width};
 use reports::sweep::{Judgment, Seconds};
@@ -24,7 +24,6 @@ use crate::cli::notes::advice;
 use crate::cli::written::folder;
 use crate::cli::written::mishaps::Mishaps;
 use crate::cli::{command, input, interrupt, output, progress};
-use crate::scenario::Scenario;
 
 /// A search that is expected to take longer says so first.
 const SILENT_MAX: Duration = Duration::from_secs(10);

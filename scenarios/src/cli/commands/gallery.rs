@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use partitura::document::Problem;
-use partitura::file::Lang;
+use partitura::internal::document::Problem;
+use partitura::internal::file::Lang;
 use reports::player::Link;
 use reports::program::PROGRAM;
 

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use partitura::document::{Problem, compact};
-use partitura::run::prepare;
+use partitura::internal::document::{Problem, compact};
+use partitura::internal::run::prepare;
 use serde_json::{Value, json};
 
 use crate::cli::answer::{Answer, io_problem};

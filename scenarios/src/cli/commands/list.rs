@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::io::IsTerminal;
 
-use partitura::document::{Problem, quoted};
+use partitura::internal::document::{Problem, quoted};
 use reports::lang::{current, translate};
 use reports::program::PROGRAM;
 use reports::sort::Sort;

@@ -3,9 +3,9 @@
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use partitura::document::Problem;
-use partitura::failure::entries;
-use partitura::sweep::{Workers, demands_gaps, judge_merged};
+use partitura::internal::document::Problem;
+use partitura::internal::failure::entries;
+use partitura::internal::sweep::{Workers, demands_gaps, judge_merged};
 use reports::sweep::{SweepSummary, Whole, append, count};
 
 use crate::cli::answer::{Answer, UNDECIDED, io_problem};

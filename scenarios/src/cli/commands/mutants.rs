@@ -4,10 +4,10 @@ use std::fmt::Write;
 
 use indicatif::{ProgressBar, ProgressStyle};
 use partitura::Scenario;
-use partitura::document::{Problem, suggest};
-use partitura::failure::{Repeat, Stage, Verdict, catch};
-use partitura::run::Entry;
-use partitura::sweep::panics_are_results;
+use partitura::internal::document::{Problem, suggest};
+use partitura::internal::failure::{MutantResult, Repeat, Stage, catch};
+use partitura::internal::run::Entry;
+use partitura::internal::sweep::panics_are_results;
 use reports::sweep::count;
 use serde::Serialize;
 use sim_engine::{MutantClass, MutantInfo};
@@ -15,7 +15,7 @@ use sim_engine::{MutantClass, MutantInfo};
 use crate::catalog;
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem, verdict_of};
 use crate::cli::args::ranges::SeedRange;
-use crate::cli::args::{Detail, MutantsArguments, MutantsFormat};
+use crate::cli::args::{Detail, Format, MutantsArguments};
 use crate::cli::command::{changes, command};
 use crate::cli::contents::systems::{self, Wanted};
 use crate::cli::files::Files;
@@ -28,7 +28,7 @@ use crate::registry;
 #[derive(Serialize)]
 struct Mutants<'v> {
     format: &'static str,
-    mutants: &'v [Verdict],
+    mutants: &'v [MutantResult],
 }
 
 /// The seeds without `--seeds`.
@@ -46,7 +46,7 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
     advice::before_runs(runs);
     let bar = crate::cli::progress::add(progress(mutants));
     let workers = interrupt::workers(arguments.jobs);
-    let is_text = arguments.format == MutantsFormat::Text;
+    let is_text = arguments.format == Format::Text;
     let is_brief = is_text && arguments.detail != Detail::Full;
     let minimizes = decide_on_minimizing(arguments, is_brief);
     // Own scenarios, seeds or searches are what the user wants to measure.
@@ -90,14 +90,13 @@ pub(crate) fn answer(arguments: &MutantsArguments) -> Result<Answer, Problem> {
         mishaps.keep(written.map_err(|error| io_problem(folder, &error)));
     }
     let out = match arguments.format {
-        MutantsFormat::Text if is_brief => brief(&verdicts),
-        MutantsFormat::Text => text(&verdicts),
-        MutantsFormat::Markdown => markdown(&verdicts),
-        MutantsFormat::Json => {
+        Format::Text if is_brief => brief(&verdicts),
+        Format::Text => text(&verdicts),
+        Format::Json => {
             output::pretty(&Mutants { format: "partitura-mutants/1", mutants: &verdicts })
         }
     };
-    let is_right = verdicts.iter().all(Verdict::is_right);
+    let is_right = verdicts.iter().all(MutantResult::is_right);
     let mut code = if is_right { MET } else { UNMET };
     if verdicts.len() < mutants {
         mishaps.note(&format!("note: interrupted after {} of {mutants} mutants\n", verdicts.len()));
@@ -148,7 +147,7 @@ fn progress(mutants: usize) -> ProgressBar {
         .with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
 }
 
-fn failure_files(verdicts: &[Verdict]) -> Files {
+fn failure_files(verdicts: &[MutantResult]) -> Files {
     let mut files = Files::default();
     for verdict in verdicts {
         if let Some(failure) = &verdict.failure {
@@ -169,7 +168,7 @@ fn selection(arguments: &MutantsArguments) -> Result<Vec<(&'static Entry, Vec<St
     for name in names {
         let chosen = systems::scenario(name, Wanted::RandomFaults);
         let name = chosen.as_deref().unwrap_or(name);
-        for scenario in input::harness_scenario(name)?.with_variants()? {
+        for scenario in input::scenario(name)?.with_variants()? {
             let sets = arguments.search.where_random(&[], &scenario);
             scenarios.push(scenario.with_sets(&sets)?);
         }
@@ -202,14 +201,14 @@ fn entries(name: Option<&str>) -> Result<Vec<&'static Entry>, Problem> {
 }
 
 /// No scenario can catch an equivalent mutant, so those do not count.
-fn score(verdicts: &[Verdict]) -> String {
+fn score(verdicts: &[MutantResult]) -> String {
     let bugs: Vec<_> = verdicts.iter().filter(|one| one.reason.is_none()).collect();
     let caught = bugs.iter().filter(|one| one.caught).count();
     format!("{caught} of {} mutants caught", bugs.len())
 }
 
 /// The mutants with a wrong result, by protocol.
-fn brief(verdicts: &[Verdict]) -> String {
+fn brief(verdicts: &[MutantResult]) -> String {
     const LINES_MAX: usize = 26;
     let mut lines = Vec::new();
     for all in verdicts.chunk_by(|one, other| one.protocol == other.protocol) {
@@ -235,8 +234,8 @@ fn brief(verdicts: &[Verdict]) -> String {
     format!("{}\n{hint}\n", reports::sweep::at_most(lines, LINES_MAX).join("\n"))
 }
 
-fn text(verdicts: &[Verdict]) -> String {
-    let name = |one: &Verdict| format!("{}/{}", one.protocol, one.name);
+fn text(verdicts: &[MutantResult]) -> String {
+    let name = |one: &MutantResult| format!("{}/{}", one.protocol, one.name);
     let width = verdicts.iter().map(|one| name(one).len()).max().unwrap_or(0);
     let mut out = String::new();
     for one in verdicts {
@@ -255,8 +254,8 @@ fn text(verdicts: &[Verdict]) -> String {
 }
 
 /// Where a mutant was caught, or that it was not.
-fn result(verdict: &Verdict) -> String {
-    let Verdict { by, scenario, seed, seconds, .. } = verdict;
+fn result(verdict: &MutantResult) -> String {
+    let MutantResult { by, scenario, seed, seconds, .. } = verdict;
     let (Some(invariant), Some(scenario), Some(seed)) = (by.first(), scenario, seed) else {
         let missed = format!("not caught in {} ({seconds} s)", count(verdict.seeds, "seed"));
         return match verdict.undeclared.join(", ") {
@@ -268,21 +267,4 @@ fn result(verdict: &Verdict) -> String {
     let Some(failure) = &verdict.failure else { return caught };
     let steps = u64::try_from(failure.size().steps).unwrap_or(u64::MAX);
     format!("{caught}, {}", count(steps, "step"))
-}
-
-/// A table without times and seeds: it changes only when a mutant or an invariant does.
-fn markdown(verdicts: &[Verdict]) -> String {
-    let head = "| protocol | mutant | class | what it changes | caught by |";
-    let mut out = format!("{head}\n|---|---|---|---|---|\n");
-    for verdict in verdicts {
-        let by = match (verdict.by.first(), verdict.reason) {
-            (Some(invariant), _) => format!("`{invariant}`"),
-            (None, Some(_)) => "nothing, and nothing can".to_owned(),
-            (None, None) => "nothing".to_owned(),
-        };
-        let Verdict { protocol, name, class, .. } = verdict;
-        let about = verdict.about.replace('|', "\\|");
-        let _infallible = writeln!(out, "| {protocol} | `{name}` | {class} | {about} | {by} |");
-    }
-    out
 }

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use partitura::document::{Problem, STDIN, suggest};
-use partitura::output::command::quoted;
+use partitura::internal::document::{Problem, STDIN, suggest};
+use partitura::internal::output::command::quoted;
 use reports::program::PROGRAM;
 
 use crate::cli::answer::{Answer, io_problem};

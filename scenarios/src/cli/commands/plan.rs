@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
-use partitura::document::Problem;
-use partitura::failure::Failure;
-use partitura::sweep::{
+use partitura::Scenario;
+use partitura::internal::document::Problem;
+use partitura::internal::failure::Failure;
+use partitura::internal::sweep::{
     Clock, Extent, Kept, Reason, Sweep, Workers, guarded, panics_are_results, run_all,
 };
 use reports::Report;
@@ -25,7 +26,6 @@ use crate::cli::written::folder;
 use crate::cli::written::mishaps::Mishaps;
 use crate::cli::written::records::{self, Records};
 use crate::cli::{command, files, input, interrupt};
-use crate::scenario::Scenario;
 use reports::sweep::FailureRows;
 
 /// The failure file and the figure of a run with more operations take seconds.

@@ -4,11 +4,11 @@
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use partitura::document::Problem;
-use partitura::failure::{
-    Failure, Finding, Ready, Recheck, accept_command, changed_command, in_file, recheck,
+use partitura::internal::document::Problem;
+use partitura::internal::failure::{
+    Failure, Ready, Recheck, Recurrence, accept_command, changed_command, in_file, recheck,
 };
-use partitura::sweep::{Workers, panics_are_results};
+use partitura::internal::sweep::{Workers, panics_are_results};
 use reports::Report;
 use reports::lang::translate;
 use reports::program::{PROGRAM, as_called};
@@ -25,7 +25,7 @@ use crate::cli::written::exports::{Kind, draft_exports, draft_pictures, exports,
 use crate::cli::written::folder;
 use crate::cli::written::mishaps::Mishaps;
 use crate::cli::{browser, command, input, output};
-use crate::scenario::Scenario;
+use crate::registry::shipped;
 
 /// The failure file of a nearby run, in the output directory.
 const NEARBY: &str = "nearby.json";
@@ -73,7 +73,7 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
     let ready = stored.ready().map_err(|problem| in_file(problem, &arguments.file))?;
     let failure = stored.with_sets(&arguments.sets)?;
     let ready = if arguments.sets.is_empty() { ready } else { failure.ready()? };
-    let scenario = Scenario::parse(&arguments.file, &failure.run.to_string()).ok();
+    let scenario = shipped().parse(&arguments.file, &failure.run.to_string()).ok();
     // The failure files of a search have its sentences as captions.
     let _language = arguments.language.load()?.enter_command("explore", scenario.as_ref());
     let command = changed_command(&arguments.file, &arguments.sets);
@@ -124,7 +124,7 @@ pub(crate) fn answer(arguments: &ReplayArguments) -> Result<Answer, Problem> {
             }
             verdict = match &recheck.finding {
                 // The report above has its time and its message.
-                Finding::Again(run) if arguments.detail != Detail::Full => {
+                Recurrence::Again(run) if arguments.detail != Detail::Full => {
                     verdict_of(code, &format!("`{}` is violated again", run.invariant))
                 }
                 _ => verdict_of(code, conclusion),
@@ -157,7 +157,7 @@ fn shown(
 ) -> Result<(Report, Files), Problem> {
     let mut logs = Files::default();
     let (report, subject) = match &recheck.finding {
-        Finding::Nearby(nearby) | Finding::OtherNearby(nearby) => {
+        Recurrence::Nearby(nearby) | Recurrence::OtherNearby(nearby) => {
             let ready = nearby.ready()?;
             let report = report_of(&ready.prepared, ready.seed, own.command);
             logs.add_logs(&ready.prepared);
@@ -165,7 +165,7 @@ fn shown(
         }
         finding => {
             logs.add_logs(&ready.prepared);
-            (own, if let Finding::Other(other) = finding { other } else { failure })
+            (own, if let Recurrence::Other(other) = finding { other } else { failure })
         }
     };
     Ok((Report { subject: Some(subject.invariant.clone()), ..report }, logs))

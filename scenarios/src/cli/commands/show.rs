@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
-use partitura::check::nodes_of;
-use partitura::document::Problem;
-use partitura::file::words::{action, lasting, when};
-use partitura::file::{EXTERNAL, Holds, ScenarioFile, StepFile, SystemFile, VariantFile};
-use partitura::run::prepare;
+use partitura::Scenario;
+use partitura::internal::check::nodes_of;
+use partitura::internal::document::Problem;
+use partitura::internal::file::words::{action, lasting, when};
+use partitura::internal::file::{EXTERNAL, Holds, ScenarioFile, StepFile, SystemFile, VariantFile};
+use partitura::internal::run::prepare;
 use reports::lang::{current, padded, template, translate};
 use serde_json::Value;
 
@@ -17,13 +18,12 @@ use crate::cli::output::wrapped;
 use crate::cli::{input, output};
 use crate::lang::Translations;
 use crate::program_line::program_line;
-use crate::scenario::Scenario;
 
 /// The translation file for settings and steps. Its short templates would also fit titles.
 const COMMAND: &str = "show";
 
 pub(crate) fn answer(arguments: &ShowArguments) -> Result<Answer, Problem> {
-    let of_failure = || input::failure(&arguments.name)?.scenario().map(Scenario::from);
+    let of_failure = || input::failure(&arguments.name)?.scenario();
     let scenario =
         input::scenario(&arguments.name).or_else(|problem| of_failure().map_err(|_| problem))?;
     let sets = arguments.search.after(&[], &scenario)?;
@@ -31,7 +31,7 @@ pub(crate) fn answer(arguments: &ShowArguments) -> Result<Answer, Problem> {
     let translations = arguments.language.load()?;
     let _language = translations.enter(Some(&scenario));
     let mut out = match (arguments.source, &scenario.variant) {
-        _ if arguments.expanded => partitura::document::compact(&scenario.expanded()),
+        _ if arguments.expanded => partitura::internal::document::compact(&scenario.expanded()),
         (true, None) => scenario.source().to_owned(),
         // A variant has no file: print that of the scenario with the changes applied.
         (true, Some(_)) => output::pretty(scenario.value()),
@@ -261,9 +261,10 @@ fn network(file: &ScenarioFile) -> String {
 
 #[cfg(test)]
 mod tests {
-    use partitura::file::Lang;
+    use partitura::internal::file::Lang;
 
     use super::*;
+    use crate::registry::shipped;
 
     #[test]
     fn lasting_and_repeated_steps_are_described() {
@@ -284,7 +285,8 @@ mod tests {
                  the first 2 times",
             ),
         ] {
-            let scenario = Scenario::load("raft-chaos")
+            let scenario = shipped()
+                .load("raft-chaos")
                 .unwrap()
                 .with_sets(&[format!("steps=[{step}]")])
                 .unwrap();

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use partitura::document::{Problem, suggest};
-use partitura::failure::{Failure, Shrunk, Size, Small, shrink_with_progress};
-use partitura::file::words::{action, when};
-use partitura::file::{EXTERNAL, Named, current_name, is_failure_file};
-use partitura::run::{Prepared, Run, prepare, run};
-use partitura::sweep::{Clock, Workers, guarded};
+use partitura::Scenario;
+use partitura::internal::document::{Problem, suggest};
+use partitura::internal::failure::{Failure, Shrunk, Size, Small, shrink_until};
+use partitura::internal::file::words::{action, when};
+use partitura::internal::file::{EXTERNAL, is_failure_file};
+use partitura::internal::run::{Prepared, Run, prepare, randomized, run};
+use partitura::internal::sweep::{Clock, Workers, guarded};
 use reports::program::{PROGRAM, as_called};
 use serde::Serialize;
 use sim_engine::verdict::{Finding, Subject, Weight};
@@ -22,8 +23,6 @@ use crate::cli::notes::advice;
 use crate::cli::written::folder;
 use crate::cli::written::mishaps::Mishaps;
 use crate::cli::{command, files, input, interrupt, output, progress};
-use crate::scenario::Scenario;
-use crate::scenario::randomized;
 
 #[derive(Serialize)]
 struct Printed<'f> {
@@ -62,7 +61,7 @@ pub(crate) fn answer(arguments: &ShrinkArguments) -> Result<Answer, Problem> {
     let began = Clock::now();
     let mut mishaps = Mishaps::default();
     let workers = interrupt::workers(arguments.jobs);
-    let small = mishaps.keep(guarded(|| shrink_with_progress(&found, &workers, None, show_size)));
+    let small = mishaps.keep(guarded(|| shrink_until(&found, &workers, None, show_size)));
     if workers.is_interrupted() {
         mishaps.note(interrupt::NOTE);
     }
@@ -215,10 +214,6 @@ fn first_violation(
 ) -> Result<Option<(&'static str, ViolationRecord)>, Problem> {
     let names = prepared.violable();
     let is_known = |wanted: &str| names.clone().any(|name| name == wanted);
-    let wanted = wanted.map(|typed| {
-        let current = current_name(Named::Invariant, typed);
-        if !is_known(typed) && is_known(current) { current } else { typed }
-    });
     if let Some(wanted) = wanted.filter(|wanted| !is_known(wanted)) {
         let what = format!("`{}` has no invariant `{wanted}`", prepared.protocol);
         return Err(Problem::new(what).hint(suggest(wanted, names)));

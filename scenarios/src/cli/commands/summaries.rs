@@ -4,8 +4,8 @@ use std::ffi::OsString;
 use std::io::Write;
 use std::path::{Component, Path, PathBuf};
 
-use partitura::document::{Document, Problem, was_read};
-use partitura::failure::BYTES_MAX;
+use partitura::internal::document::{Document, Problem, was_read};
+use partitura::internal::failure::BYTES_MAX;
 use reports::program::PROGRAM;
 use reports::sweep;
 use reports::sweep::{FORMAT, Judgment, Seeds, SweepSummary, replayed};
@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use crate::cli::answer::{Answer, MET, OUR_BUG, UNDECIDED, UNMET, io_problem, verdict_of};
 use crate::cli::args::{Detail, Format};
-use crate::cli::commands::verdict::{Verdict, first_lines};
+use crate::cli::commands::verdict::{TestResults, first_lines};
 use crate::cli::old_summary::OLD_FORMAT;
 use crate::cli::written::mishaps::Mishaps;
 use crate::cli::written::records;
@@ -134,7 +134,7 @@ impl Printing {
     ) -> String {
         if let Some(file) = &self.junit {
             let mut draft = files::Drafts::default();
-            let drafted = draft.add(file, sweep::junit_with_rows(summaries, rows));
+            let drafted = draft.add(file, sweep::junit(summaries, rows));
             let written = drafted.and_then(|()| draft.keep().map_err(|(_, error)| error));
             mishaps.keep(written.map_err(|error| io_problem(file, &error)));
         }
@@ -246,14 +246,14 @@ pub(super) fn printed(
     match (located.as_slice(), printing.detail) {
         (_, Detail::Full) if is_listed => {
             answer.out = located.iter().map(output::sweep).collect::<Vec<_>>().join("\n");
-            answer.verdict = Verdict::of(located).closing_line();
+            answer.verdict = TestResults::of(located).closing_line();
         }
         ([one], Detail::Lesson) if is_listed => {
             answer.out = terminal::fit(&sweep::brief(one));
             answer.verdict = closing_line(one, code, swept.is_interrupted);
         }
         (all, detail) => {
-            let verdict = Verdict::of(all);
+            let verdict = TestResults::of(all);
             let lines =
                 all.iter().filter(|_| is_listed).map(|it| format!("  {}", it.in_one_line()));
             answer

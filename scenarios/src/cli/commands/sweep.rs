@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use partitura::document::Problem;
-use partitura::failure::Contents;
-use partitura::sweep::{Workers, guarded, variations};
+use partitura::internal::document::Problem;
+use partitura::internal::failure::Contents;
+use partitura::internal::sweep::{Workers, guarded, variations};
 use reports::sweep::SweepSummary;
 
 use crate::cli::account::Account;

@@ -4,9 +4,9 @@ use std::fmt::Write;
 use std::path::Path;
 use std::time::Duration;
 
-use partitura::document::Problem;
-use partitura::failure::{Failure, Shrunk, shrink_until};
-use partitura::sweep::{Clock, Workers, guarded, panics_are_results};
+use partitura::internal::document::Problem;
+use partitura::internal::failure::{Failure, Shrunk, shrink_until};
+use partitura::internal::sweep::{Clock, Workers, guarded, panics_are_results};
 use reports::player::{self, ShownFailure, SweepPictures};
 use reports::sweep::SweepSummary;
 
@@ -77,10 +77,10 @@ fn show(
     let mut stem = file.trim_end_matches(".json").to_owned();
     let is_late = || deadline.is_some_and(|deadline| Clock::now() >= deadline);
     // One run of a program can take seconds.
-    let is_program = failure.run["systems"][0]["protocol"] == partitura::file::EXTERNAL;
+    let is_program = failure.run["systems"][0]["protocol"] == partitura::internal::file::EXTERNAL;
     if deadline.is_some() && !is_late() && !is_program {
         panics_are_results();
-        failure = shrink_until(&failure, workers, deadline)?.failure;
+        failure = shrink_until(&failure, workers, deadline, |_, _| {})?.failure;
         stem += "-shrunk";
     }
     let mut note = failure.shrunk.map(sizes).unwrap_or_default();

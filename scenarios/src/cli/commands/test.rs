@@ -4,10 +4,11 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use partitura::check::is_path;
-use partitura::document::Problem;
-use partitura::failure::{FailureFiles, Skipped, failure_files};
-use partitura::sweep::{Workers, panics_are_results};
+use partitura::Scenario;
+use partitura::internal::check::is_path;
+use partitura::internal::document::Problem;
+use partitura::internal::failure::{FailureFiles, Skipped, failure_files};
+use partitura::internal::sweep::{Workers, panics_are_results};
 use reports::sweep::Replayed;
 
 use crate::cli::account::Account;
@@ -18,13 +19,12 @@ use crate::cli::args::ranges::SeedRange;
 use crate::cli::args::search::SearchArguments;
 use crate::cli::commands::plan::{Case, Limits, Plan};
 use crate::cli::commands::summaries::{Printing, is_on_github, locate_failures};
-use crate::cli::commands::verdict::Verdict;
+use crate::cli::commands::verdict::TestResults;
 use crate::cli::contents::index;
 use crate::cli::contents::systems::{self, Wanted};
 use crate::cli::written::folder;
 use crate::cli::written::mishaps::Mishaps;
 use crate::cli::{input, output, terminal};
-use crate::scenario::Scenario;
 
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent flags")]
@@ -83,7 +83,7 @@ pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
     folder::check_path(&arguments.out)?;
     let mut account = Account::default();
     let cases = cases(arguments, &mut account)?;
-    let scenarios: Vec<_> = cases.iter().map(|case| (*case.scenario).clone()).collect();
+    let scenarios: Vec<_> = cases.iter().map(|case| case.scenario.clone()).collect();
     let replayed = &replay_all(arguments, &scenarios, &mut account)?;
     account.settle();
 
@@ -104,7 +104,7 @@ pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
     {
         mishaps.note(&format!("note: `{}` has no failure file to replay\n", folder.display()));
     }
-    let verdict = Verdict::of(&located).with_input(account);
+    let verdict = TestResults::of(&located).with_input(account);
     let (out, verdict) = match printing.format {
         Format::Json => (output::pretty(&verdict), String::new()),
         Format::Text => (terminal::fit(&verdict.text(printing.detail)), verdict.closing_line()),
@@ -198,7 +198,7 @@ fn skip(
 /// Replays the failure files in the folder of regressions. The default one need not exist.
 fn replay_all(
     arguments: &TestArguments,
-    scenarios: &[partitura::Scenario],
+    scenarios: &[Scenario],
     account: &mut Account,
 ) -> Result<Vec<Replayed>, Problem> {
     let given = arguments.regressions.as_deref();

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use partitura::document::Problem;
-use partitura::file::Lang;
-use partitura::run::prepare;
+use partitura::Scenario;
+use partitura::internal::document::Problem;
+use partitura::internal::file::Lang;
+use partitura::internal::run::prepare;
 use reports::figure::{self, Detail};
 use reports::{Report, lang, player};
 use serde_json::json;
@@ -18,7 +19,7 @@ use crate::cli::written::chart_figure::Charted;
 use crate::cli::written::comparison;
 use crate::cli::{command, input, output};
 use crate::compare::compared;
-use crate::scenario::Scenario;
+use crate::registry::shipped;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct UntranslatedArguments {
@@ -66,7 +67,7 @@ pub(crate) fn answer(arguments: &UntranslatedArguments) -> Result<Answer, Proble
 fn scenarios(arguments: &UntranslatedArguments) -> Result<Vec<Scenario>, Problem> {
     if arguments.names.is_empty() {
         let found = index::matching(&[], arguments.family.as_deref())?;
-        return found.iter().map(|one| Scenario::load(&one.name)).collect();
+        return found.iter().map(|one| shipped().load(&one.name)).collect();
     }
     let names = input::files_in(&arguments.names)?;
     let loaded = names.iter().map(|name| input::scenario(name)?.with_variants());

@@ -4,9 +4,9 @@ use std::fmt::Write;
 use std::fs;
 
 use clap::Args;
-use partitura::document::{Document, Problem, STDIN};
-use partitura::failure::BYTES_MAX;
-use partitura::file::upgrade;
+use partitura::internal::document::{Document, Problem, STDIN};
+use partitura::internal::failure::BYTES_MAX;
+use partitura::internal::file::upgrade;
 use reports::sweep::FORMAT;
 
 use crate::cli::answer::{Answer, io_problem};

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 use reports::charts::values;
 use reports::lang::translate;
 use reports::player::with_chart_of_values;
@@ -10,7 +10,7 @@ use reports::sweep::{SweepSummary, count};
 
 use crate::cli::answer::io_problem;
 use crate::cli::args::Detail;
-use crate::cli::commands::verdict::Verdict;
+use crate::cli::commands::verdict::TestResults;
 use crate::cli::files::Files;
 use crate::cli::written::comparison::Sample;
 
@@ -32,7 +32,7 @@ pub(super) fn text(sample: &Sample, located: &[SweepSummary]) -> String {
     lines.extend(sample.seeds.is_ok().then(|| translate(values::KEY).into_owned()));
     let on_losses = values::note_on_losses(&sample.series).filter(|_| sample.seeds.is_ok());
     lines.extend(on_losses.map(|note| translate(note).into_owned()));
-    lines.push(Verdict::of(located).text(Detail::Lesson));
+    lines.push(TestResults::of(located).text(Detail::Lesson));
     lines.join("\n")
 }
 

@@ -22,7 +22,7 @@ const REASONS_MAX: usize = 4;
 
 /// The result of all tests.
 #[derive(Debug, Serialize)]
-pub(super) struct Verdict {
+pub(super) struct TestResults {
     format: &'static str,
     passed: usize,
     failed: usize,
@@ -77,7 +77,7 @@ struct Note {
     text: String,
 }
 
-impl Verdict {
+impl TestResults {
     /// The paths of failure files in the summaries start at the current directory.
     pub(super) fn of(summaries: &[SweepSummary]) -> Self {
         let (awaiting, open): (Vec<_>, Vec<_>) =

@@ -5,8 +5,8 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 
-use partitura::document::Problem;
-use partitura::run::prepare;
+use partitura::internal::document::Problem;
+use partitura::internal::run::prepare;
 use reports::sweep::count;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

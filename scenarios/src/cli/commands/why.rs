@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use partitura::document::Problem;
-use partitura::failure::curve;
-use partitura::sweep::Workers;
+use partitura::internal::document::Problem;
+use partitura::internal::failure::curve;
+use partitura::internal::sweep::Workers;
 use reports::program::PROGRAM;
 
 use crate::cli::answer::{Answer, MET, UNMET, io_problem};

@@ -1,10 +1,11 @@
 //! The order in which the scenarios are learned. Each chapter has a page in `docs/course/`.
 
 pub(in crate::cli) use super::chapters::CHAPTERS;
+use partitura::Scenario;
+
 use super::chapters::Chapter;
 use crate::catalog;
 use crate::cli::glossary::plain;
-use crate::scenario::Scenario;
 
 /// The paths in `docs/course/` with their texts. `build.rs` lists them.
 const COURSE: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/course.rs"));

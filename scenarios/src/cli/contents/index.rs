@@ -1,7 +1,8 @@
 //! The scenarios of the catalog with their variants, for lists, searches and explanations.
 
-use partitura::document::{Problem, nearest, suggest};
-use partitura::file::{ExpectFile, Lang, SystemFile};
+use partitura::Scenario;
+use partitura::internal::document::{Problem, nearest, suggest};
+use partitura::internal::file::{ExpectFile, Lang, SystemFile};
 use reports::lang::Scope;
 use serde_json::Value;
 
@@ -11,7 +12,7 @@ use crate::cli::glossary::{self, Term, is_chinese, plain};
 use crate::cli::ranking;
 use crate::lang::Translations;
 use crate::registry;
-use crate::scenario::Scenario;
+use crate::registry::shipped;
 
 /// A scenario or a variant.
 #[derive(Clone, Debug)]
@@ -55,7 +56,7 @@ impl Indexed {
 pub(in crate::cli) fn all() -> Vec<Indexed> {
     // A test loads every scenario of the catalog and every variant.
     let with_variants = |entry: &catalog::CatalogEntry| -> Result<Vec<Indexed>, Problem> {
-        let scenario = Scenario::load(entry.name)?;
+        let scenario = shipped().load(entry.name)?;
         let purpose = Purpose::of(&scenario);
         Ok(scenario.with_variants()?.iter().map(|one| indexed(one, purpose)).collect())
     };

@@ -73,7 +73,7 @@ pub(in crate::cli) fn related_lesson(word: &str) -> Option<&'static str> {
 
 /// The scenario that `SYSTEM` or `SYSTEM-chaos` stands for. `None` for a name in the catalog.
 pub(in crate::cli) fn scenario(word: &str, wanted: Wanted) -> Option<String> {
-    if catalog::find(word).is_some() || partitura::check::is_path(word) {
+    if catalog::find(word).is_some() || partitura::internal::check::is_path(word) {
         return None;
     }
     let word = word.to_lowercase();
@@ -150,7 +150,7 @@ mod tests {
             let own = shipped().parse("own.json", template.script).unwrap();
             for wanted in [Wanted::FirstLesson, Wanted::RandomFaults] {
                 let name = scenario(template.name, wanted).expect(template.name);
-                let file = input::harness_scenario(&name).unwrap().file;
+                let file = input::scenario(&name).unwrap().file;
                 assert_eq!(file.chaos.is_some(), wanted == Wanted::RandomFaults, "{name}");
                 for system in &file.systems {
                     assert_eq!(system.protocol, own.file.systems[0].protocol, "{name}");

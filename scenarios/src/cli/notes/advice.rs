@@ -1,10 +1,10 @@
 //! Notes before a search: on the optimized program, and on what random settings do not check.
 
-use partitura::document::quoted;
-use partitura::run::{Prepared, prepare};
+use partitura::Scenario;
+use partitura::internal::document::quoted;
+use partitura::internal::run::{Prepared, prepare};
 
 use crate::cli::program::optimized_command;
-use crate::scenario::Scenario;
 
 /// A search with this many runs takes an unoptimized program several seconds.
 const RUNS_MIN: u64 = 200;

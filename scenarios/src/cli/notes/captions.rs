@@ -4,11 +4,10 @@
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
-use partitura::run::prepare;
+use partitura::Scenario;
+use partitura::internal::run::prepare;
 use reports::Report;
 use sim_engine::{EventKind, Meaning};
-
-use crate::scenario::Scenario;
 
 /// One note for each executed step whose `say` is missing in the story.
 pub(in crate::cli) fn left_out(scenario: &Scenario, report: &Report) -> String {

@@ -1,13 +1,12 @@
 //! Warns about each edit in the field `figure`, and each `say`, that is not drawn as it is written.
 
-use partitura::document::{Complaint, Path};
+use partitura::Scenario;
+use partitura::internal::document::{Complaint, Path};
 use reports::Report;
 use reports::figure::{self, Misfits, Options, Preset};
 use reports::lang::translate;
 use serde_json::Value;
 use sim_engine::{EventKind, Meaning};
-
-use crate::scenario::Scenario;
 
 /// The warnings, each with its line in the file.
 pub(in crate::cli) fn warnings(scenario: &Scenario, report: &Report) -> String {

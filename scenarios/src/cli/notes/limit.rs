@@ -1,9 +1,7 @@
 //! The value of `events_max` with which a run reaches its end.
 
-use partitura::run::{prepare, run};
+use partitura::internal::run::{Randomized, prepare, run};
 use sim_engine::{Outcome, Recording, Stopped};
-
-use crate::scenario::Randomized;
 
 /// The most events that are simulated only to count them: a few seconds in an optimized build.
 const TRIAL_MAX: u64 = 10_000_000;
@@ -64,7 +62,7 @@ pub(in crate::cli) fn advice_for_sweep(runs: &[(Randomized, Outcome)]) -> Option
 fn trial(system: &Randomized, seed: u64) -> Option<Outcome> {
     let Randomized { scenario, prepared, .. } = system;
     // A program would take real time.
-    if prepared.protocol == partitura::file::EXTERNAL {
+    if prepared.protocol == partitura::internal::file::EXTERNAL {
         return None;
     }
     let longer = scenario.clone().with_sets(&[format!("events_max={TRIAL_MAX}")]).ok()?;

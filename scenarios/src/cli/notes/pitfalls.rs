@@ -2,13 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use partitura::file::ActionFile;
-use partitura::run::Prepared;
+use partitura::Scenario;
+use partitura::internal::file::ActionFile;
+use partitura::internal::run::Prepared;
 use reports::Report;
 use serde_json::{Value, json};
 use sim_engine::{Ending, EventKind, FaultView, NodeId, Operation, TraceEvent};
-
-use crate::scenario::Scenario;
 
 /// The faults that keep a node from taking part in the start.
 const STOPS: [&str; 4] = ["crash", "partition", "cut", "pause"];
@@ -16,7 +15,8 @@ const STOPS: [&str; 4] = ["crash", "partition", "cut", "pause"];
 /// Returns a line for each pitfall of a run.
 pub(in crate::cli) fn notes(scenario: &Scenario, system: &Prepared, report: &Report) -> String {
     let mut notes = String::new();
-    let is_own = partitura::check::is_path(scenario.argument()) && !scenario.file.has_figure();
+    let is_own =
+        partitura::internal::check::is_path(scenario.argument()) && !scenario.file.has_figure();
     if is_own {
         notes.extend(early_fault(scenario, system, report));
         notes.extend(forgotten_client(report));

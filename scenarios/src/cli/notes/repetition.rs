@@ -1,10 +1,8 @@
 //! Whether the failure of a program on the virtual clock repeats.
 
-use partitura::file::EXTERNAL;
-use partitura::run::run;
+use partitura::internal::file::EXTERNAL;
+use partitura::internal::run::{Randomized, run};
 use sim_engine::{Outcome, Recording};
-
-use crate::scenario::Randomized;
 
 const CAUSES: &str = "hint: the program probably depends on something that is not simulated: its \
                       process id, memory addresses, a child process, or files outside of \

@@ -1,13 +1,13 @@
 //! What runs have left unjudged, why, and the values with which they would judge it.
 
-use partitura::file::EXTERNAL;
-use partitura::run::{Prepared, prepare, run};
-use partitura::sweep::{Sweep, guarded};
+use partitura::Scenario;
+use partitura::internal::file::EXTERNAL;
+use partitura::internal::run::{Prepared, Randomized, prepare, run};
+use partitura::internal::sweep::{Sweep, guarded};
 use reports::sweep::{Gap, SweepSummary};
 use sim_engine::{InvariantKind, Outcome, Recording, Stopped};
 
 use super::limit;
-use crate::scenario::{Randomized, Scenario};
 
 /// The number of seeds that are run again to find a reason or a value.
 pub(in crate::cli) const SAMPLE: usize = 4;
@@ -84,7 +84,7 @@ pub(in crate::cli) fn of_run(system: &Randomized, outcome: &Outcome) -> String {
         liveness.partition(|name| suspension(outcome, name).is_some());
     let mut results = outcome.invariants.iter();
     let is_none_judged = results.all(|it| it.exercised == 0 || !others.contains(&it.name));
-    let is_own = partitura::check::is_path(system.scenario.argument());
+    let is_own = partitura::internal::check::is_path(system.scenario.argument());
     if is_own && is_none_judged && !suspended.is_empty() && system.prepared.protocol != EXTERNAL {
         let advice = longer_within(&system.scenario, &system.prepared, &[outcome.seed], &suspended);
         notes.extend(advice.map(|advice| format!("note: {advice}\n")));

@@ -1,7 +1,7 @@
 //! What the search of the website needs to rank as `list` does.
 
-use partitura::document::Problem;
-use partitura::file::Lang;
+use partitura::internal::document::Problem;
+use partitura::internal::file::Lang;
 use reports::lang;
 use serde_json::{Value, json};
 

@@ -10,7 +10,7 @@ pub(super) mod search;
 mod words;
 
 use fields::Schema;
-use partitura::run::Entry;
+use partitura::internal::run::Entry;
 
 /// A page of `docs/reference/`.
 #[derive(Debug)]

@@ -1,6 +1,6 @@
 //! A page for each protocol. Protocols that have the same settings share one.
 
-use partitura::run::Entry;
+use partitura::internal::run::Entry;
 use serde_json::Value;
 
 use super::fields::{Schema, about, reference};

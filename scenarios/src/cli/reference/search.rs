@@ -1,6 +1,6 @@
 //! Finds the entries of the reference that a name can mean.
 
-use partitura::run::Entry;
+use partitura::internal::run::Entry;
 
 use super::{Names, Page, Row, Section, VALUES};
 use crate::cli::glossary::plain;

@@ -1,6 +1,6 @@
 //! The pages about names that the schema knows only as text: selectors, measurements and limits.
 
-use partitura::file::limits as file_limits;
+use partitura::internal::file::limits as file_limits;
 use sim_engine::Selector;
 
 use super::{Page, Row, Section};
@@ -108,7 +108,7 @@ mod tests {
     use sim_engine::Recording;
 
     use super::*;
-    use crate::scenario::Scenario;
+    use crate::registry::shipped;
 
     #[test]
     fn the_engine_knows_the_selectors() {
@@ -128,7 +128,7 @@ mod tests {
         for name in
             ["txn2-coordinator-crash-blocks-locks", "rcl-failover-three-rooms", "pb-async-loss"]
         {
-            let scenario = Scenario::load(name).unwrap();
+            let scenario = shipped().load(name).unwrap();
             let prepared = crate::prepare(&scenario, scenario.systems()[0], None).unwrap();
             let own =
                 crate::run(&prepared, scenario.seed(), Recording::Nothing).outcome.measurements;

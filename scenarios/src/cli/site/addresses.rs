@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 use reports::player::{Chapter, Exhibit, Lesson, Link, player_path};
 
 use super::Built;

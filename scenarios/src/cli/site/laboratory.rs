@@ -1,7 +1,7 @@
 //! The data of the laboratory: the systems of `laboratory.json`, with the rules of their chapters.
 
-use partitura::document::{Problem, compact};
-use partitura::run::prepare;
+use partitura::internal::document::{Problem, compact};
+use partitura::internal::run::prepare;
 use reports::lang::translate;
 use reports::player::{self, Chapter, Link};
 use serde_json::{Value, json};
@@ -10,7 +10,7 @@ use super::Built;
 use super::outline::{Outline, chapter};
 use crate::family::{PRODUCTS, TEMPLATES};
 use crate::registry;
-use crate::scenario::Scenario;
+use crate::registry::shipped;
 
 const SYSTEMS: &str = include_str!("../../../laboratory.json");
 /// By the lesson of a rule: what exactly its switch removes, and its challenge.
@@ -139,7 +139,7 @@ fn parse_rule(item: &str) -> Option<(&str, &str, &str)> {
 }
 
 fn standalone(lesson: &str) -> Result<Value, Problem> {
-    let scenario = Scenario::load(lesson)?;
+    let scenario = shipped().load(lesson)?;
     let prepared = prepare(&scenario, scenario.systems()[0], None)?;
     Ok(prepared.standalone(scenario.seed()))
 }

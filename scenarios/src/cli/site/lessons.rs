@@ -4,9 +4,10 @@ use std::fmt::Write;
 use std::path::Path;
 
 use indicatif::ProgressBar;
-use partitura::check::is_path;
-use partitura::document::Problem;
-use partitura::run::prepare;
+use partitura::Scenario;
+use partitura::internal::check::is_path;
+use partitura::internal::document::Problem;
+use partitura::internal::run::{Randomized, prepare};
 use reports::charts::Declared;
 use reports::comparison::Comparison;
 use reports::lang::translate;
@@ -23,7 +24,6 @@ use crate::cli::written::{charts, player_engine};
 use crate::cli::{command, progress, proved_waits};
 use crate::compare::compared;
 use crate::lang::Translations;
-use crate::scenario::{Randomized, Scenario};
 
 /// A figure with its player costs about as much as this many runs.
 const RUNS_OF_LESSON: u64 = 20;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 use pulldown_cmark::{Event, HeadingLevel, LinkType, Tag, TagEnd, html};
 use pulldown_latex::config::DisplayMode;
 use reports::lang::translate;

@@ -20,7 +20,7 @@ pub(super) use outline::Outline;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 use reports::lang::translate;
 use reports::player::{self, Chapter, Link, Site};
 

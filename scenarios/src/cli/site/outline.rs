@@ -3,8 +3,9 @@
 use std::fmt::Write;
 use std::path::Path;
 
-use partitura::check::{is_path, read};
-use partitura::document::Problem;
+use partitura::Scenario;
+use partitura::internal::check::{is_path, read};
+use partitura::internal::document::Problem;
 use reports::lang::{self, translate};
 use reports::player::Link;
 use reports::program::PROGRAM;
@@ -19,7 +20,7 @@ use crate::cli::contents::course::{
 use crate::cli::contents::index::{self, Indexed};
 use crate::cli::input;
 use crate::cli::written::folder;
-use crate::scenario::Scenario;
+use crate::registry::shipped;
 
 /// A scenario that allows this many events is included only by its name.
 const EVENTS_MAX: u64 = 100_000_000;
@@ -79,7 +80,7 @@ impl Outline {
     pub(in crate::cli) fn of(words: &[String], family: Option<&str>) -> Result<Self, Problem> {
         let words = &input::files_in(words)?;
         let has_file = words.iter().any(|word| is_page(word) || is_scenario_file(word));
-        let is_name = |word: &String| Scenario::load(word).is_ok();
+        let is_name = |word: &String| shipped().load(word).is_ok();
         // Beside a name, a word with a hyphen is a misspelled one.
         let are_names = words.len() > 1
             && words.iter().any(is_name)
@@ -135,7 +136,7 @@ impl Outline {
             let mut part =
                 Part { name: purpose.name().to_owned(), title, page, scenarios: Vec::new() };
             for Indexed { name, .. } in own {
-                let scenario = Scenario::load(name)?;
+                let scenario = shipped().load(name)?;
                 if scenario.file.events_max < EVENTS_MAX || words.contains(name) {
                     part.scenarios.push(scenario);
                 } else {

@@ -1,6 +1,6 @@
 //! Reads the Markdown of a page: its events, its title and the positions of its errors.
 
-use partitura::document::{Position, Problem};
+use partitura::internal::document::{Position, Problem};
 use pulldown_cmark::{Event, HeadingLevel, Options, Parser, Tag, TagEnd};
 
 use super::outline::Page;

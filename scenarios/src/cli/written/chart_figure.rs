@@ -3,9 +3,10 @@
 use std::ops::RangeInclusive;
 use std::path::Path;
 
-use partitura::document::Problem;
-use partitura::file::{ChartFigure, FAILOVER_TIME, FALSE_FAILOVERS};
-use partitura::run::{Prepared, prepare};
+use partitura::Scenario;
+use partitura::internal::document::Problem;
+use partitura::internal::file::{ChartFigure, FAILOVER_TIME, FALSE_FAILOVERS};
+use partitura::internal::run::{Prepared, prepare};
 use reports::Report;
 use reports::charts::{Declared, Series};
 use reports::figure::{self, Detail, Options, Preset, Theme};
@@ -13,7 +14,6 @@ use reports::formats::Format;
 
 use crate::cli::files::Files;
 use crate::compare::{charts, measure, sample};
-use crate::scenario::Scenario;
 
 /// The charts of all systems, which are the figure of each.
 pub(in crate::cli) struct Charted(Vec<Declared>);

@@ -3,8 +3,10 @@
 use std::fmt::Write;
 use std::path::Path;
 
-use partitura::document::Problem;
-use partitura::sweep::{Sweep, Workers};
+use partitura::Scenario;
+use partitura::internal::document::Problem;
+use partitura::internal::run::Randomized;
+use partitura::internal::sweep::{Sweep, Workers};
 use reports::charts::{Declared, Series};
 use reports::lang::{invariant_titles, translate};
 use reports::sweep::{SweepSummary, count};
@@ -17,8 +19,6 @@ use crate::cli::answer::io_problem;
 use crate::cli::files::Files;
 use crate::cli::output;
 use crate::compare::{charts, sample};
-use crate::scenario::Randomized;
-use crate::scenario::Scenario;
 
 /// The folder of charts in the output.
 pub(in crate::cli) const FOLDER: &str = "charts";

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use partitura::document::Problem;
-use partitura::sweep::{Sweep, Workers};
+use partitura::internal::document::Problem;
+use partitura::internal::sweep::{Sweep, Workers};
 use reports::charts::{self, Series};
 use reports::comparison::{Compared, Comparison};
 use reports::figure::{Detail, Preset};

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use partitura::document::{Problem, quoted};
+use partitura::internal::document::{Problem, quoted};
 use reports::Report;
 use reports::formats::Format;
 

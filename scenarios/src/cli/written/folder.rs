@@ -2,11 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use partitura::document::{Problem, STDIN};
+use partitura::Scenario;
+use partitura::internal::document::{Problem, STDIN};
 use reports::program::as_called;
 use serde_json::Value;
-
-use crate::scenario::Scenario;
 
 /// The folder for all output without `--out`.
 const ROOT: &str = "partitura-out";

@@ -3,7 +3,7 @@
 
 use std::fmt::Write;
 
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 
 use crate::cli::BAD_INPUT;
 use crate::cli::answer::{Answer, MET, UNDECIDED};

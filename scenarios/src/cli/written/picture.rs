@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::Arc;
 
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 use pdf_writer::{Content, Finish, Name, Pdf, Rect, Ref};
 use reports::lang::Language;
 use resvg::tiny_skia::{Pixmap, Transform};

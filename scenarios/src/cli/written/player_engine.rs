@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use partitura::Prepared;
+use partitura::internal::run::Prepared;
 use reports::{Report, Source, player};
 
 use crate::cli::files::Files;
@@ -31,7 +31,8 @@ pub(in crate::cli) enum Location {
 pub(in crate::cli) fn source(prepared: &Prepared, seed: u64) -> Option<Source> {
     registry::runs_in_browser(prepared.protocol).then(|| Source {
         // The player replays a run up to its `duration`, and its reader decides what follows.
-        scenario: partitura::run::without(&prepared.standalone(seed), &["epilogue"]).to_string(),
+        scenario: partitura::internal::run::without(&prepared.standalone(seed), &["epilogue"])
+            .to_string(),
         engine: Some(ENGINE),
         engine_url: "",
     })

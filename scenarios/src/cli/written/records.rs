@@ -6,8 +6,8 @@ use std::io::{self, BufRead, BufReader, BufWriter, Write};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use partitura::document::Problem;
-use partitura::sweep::{FailingSeed, Sweep};
+use partitura::internal::document::Problem;
+use partitura::internal::sweep::{FailingSeed, Sweep};
 use serde_json::json;
 
 use crate::cli::answer::io_problem;

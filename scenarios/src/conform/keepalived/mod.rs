@@ -8,9 +8,9 @@ mod plan;
 
 use std::ops::Range;
 
-use partitura::document::Problem;
-use partitura::run::Prepared;
-use partitura::sweep::Workers;
+use partitura::internal::document::Problem;
+use partitura::internal::run::Prepared;
+use partitura::internal::sweep::Workers;
 use protocols::vrrp::Vrrp;
 use sim_engine::{Protocol, Rng, RngPurpose};
 

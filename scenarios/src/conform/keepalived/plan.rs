@@ -2,8 +2,8 @@
 
 use std::net::Ipv4Addr;
 
-use partitura::document::{Complaint, Path, Problem};
-use partitura::run::{Prepared, Timetable};
+use partitura::internal::document::{Complaint, Path, Problem};
+use partitura::internal::run::{Prepared, Timetable, prepare};
 use reports::sort::Sort;
 use serde_json::{Value, json};
 use sim_engine::{Duration, NodeId, Operation, PlannedOperation, Rng};
@@ -14,7 +14,7 @@ use crate::conform::recording::{DriverActionFile, Recording};
 use crate::conform::settings::settings;
 use crate::conform::windows::ONE_FAULT;
 use crate::conform::words::Links;
-use crate::scenario::{Scenario, prepare};
+use crate::registry::shipped;
 
 /// The time between two datagrams of the driver to the virtual address.
 pub(super) const PROBE_INTERVAL: Micros = Micros::millis(50);
@@ -174,7 +174,7 @@ impl<'r> Plan<'r> {
             "steps": self.steps.iter().map(step).collect::<Vec<_>>(),
         });
         let origin = format!("the scenario of {}", file.case);
-        prepare(&Scenario::parse(&origin, &scenario.to_string())?, protocol, mutant)
+        prepare(&shipped().parse(&origin, &scenario.to_string())?, protocol, mutant)
     }
 
     /// The longer one of the periods of adverts and scripts.

@@ -1,6 +1,6 @@
 //! The actions of the driver: faults, and its own writes.
 
-use partitura::document::{Complaint, Path};
+use partitura::internal::document::{Complaint, Path};
 use protocols::zab::Zxid;
 use reports::sort::Sort;
 use serde_json::json;

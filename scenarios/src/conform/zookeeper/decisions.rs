@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 use protocols::zab::{Change, CommittedLog, Entry, Log, Txn, ZabConfig, Zxid, decide};
 use serde::Deserialize;
 
 use crate::conform::recording::Recording;
 use crate::conform::results::ResultLine;
-use crate::conform::verdict::{Conformity, Verdict};
+use crate::conform::verdict::{Conformance, Conformity};
 
 #[derive(Deserialize)]
 struct File {
@@ -66,7 +66,7 @@ pub(super) fn compare(recording: &Recording) -> Result<Conformity, Problem> {
     let mut one = Conformity::new(recording, &["vectors"], &(0..0));
     one.results = file.observations.vectors.into_iter().map(Decision::compare).collect();
     if !one.results.is_empty() {
-        one.decide(if one.differs() { Verdict::Differs } else { Verdict::Conforms });
+        one.decide(if one.differs() { Conformance::Differs } else { Conformance::Conforms });
     }
     Ok(one)
 }

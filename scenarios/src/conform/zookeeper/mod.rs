@@ -12,9 +12,9 @@ mod znodes;
 
 use std::ops::Range;
 
-use partitura::document::Problem;
-use partitura::run::Prepared;
-use partitura::sweep::Workers;
+use partitura::internal::document::Problem;
+use partitura::internal::run::Prepared;
+use partitura::internal::sweep::Workers;
 use protocols::zab::Zab;
 use sim_engine::Protocol;
 

@@ -3,8 +3,8 @@
 //! The set-up is played first: the recorded leader is elected in the recorded epoch, and clients
 //! open their sessions. Phases of timers that the recording does not show are drawn.
 
-use partitura::document::{Complaint, Problem};
-use partitura::run::{Prepared, Timetable};
+use partitura::internal::document::{Complaint, Problem};
+use partitura::internal::run::{Prepared, Timetable, prepare};
 use protocols::zab::mutants::FAILED_WRITE_KEPT;
 use serde_json::{Value, json};
 use sim_engine::{Rng, RngPurpose};
@@ -14,7 +14,7 @@ use crate::conform::micros::Micros;
 use crate::conform::observed::{Seen, recorded_events};
 use crate::conform::recording::Recording;
 use crate::conform::settings::settings;
-use crate::scenario::{Scenario, prepare};
+use crate::registry::shipped;
 
 /// The times of the set-up: the leader serves, all servers serve, the initial nodes exist, the end.
 const ELECTED: Micros = Micros::millis(340);
@@ -169,7 +169,7 @@ impl<'r> Plan<'r> {
         // This version has the bug.
         let mutant = mutant.or(file.system.ends_with("3.8.0").then_some(FAILED_WRITE_KEPT.0));
         let origin = format!("the scenario of {}", file.case);
-        prepare(&Scenario::parse(&origin, &scenario.to_string())?, protocol, mutant)
+        prepare(&shipped().parse(&origin, &scenario.to_string())?, protocol, mutant)
     }
 
     /// Returns the times of one run, and that of its first fault.

@@ -1,7 +1,7 @@
 //! The starts of servers. How long they take depends on the recording's machine, so the runs take
 //! it from the recording.
 
-use partitura::document::Path;
+use partitura::internal::document::Path;
 use serde_json::json;
 
 use super::plan::{Plan, When, log_normal};

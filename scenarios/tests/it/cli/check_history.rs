@@ -10,6 +10,7 @@ use std::process::Output;
 
 use history_checkers::{Check, ClientHistory, Consistency, Linearizability, Model, Verdict};
 use scenarios::client_history::read;
+use scenarios::registry::shipped;
 use scenarios::{Scenario, prepare, run};
 use sim_engine::Recording;
 
@@ -279,7 +280,7 @@ fn the_exported_history_of_a_run_is_read_back_unchanged() {
         partitura(&folder, &words_typed);
         let text = std::fs::read_to_string(folder.join("h.edn")).unwrap();
         let recorded = read(&text, None, Model::Store).unwrap_or_else(|p| panic!("{name}: {p}"));
-        let scenario = Scenario::load(name).unwrap();
+        let scenario = shipped().load(name).unwrap();
         let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
         let outcome = run(&prepared, 5, Recording::Nothing).outcome;
         let mut own = protocols::kit::client_history(&outcome.history, prepared.refusals);

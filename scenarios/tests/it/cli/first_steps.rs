@@ -1,5 +1,6 @@
 //! A start without reading: `new`, `--help`, `explain` and a search in Chinese.
 
+use scenarios::registry::shipped;
 use scenarios::{Scenario, run};
 use sim_engine::Recording;
 
@@ -13,7 +14,7 @@ fn new_writes_a_scenario_that_runs_for_each_protocol() {
         let (code, out, err) = folder.texts(&format!("new {protocol}"));
         let file = format!("my-{protocol}.json");
         assert!(code == 0 && out.contains(&format!("partitura {file}")), "{out}{err}");
-        let scenario = Scenario::load(folder.0.join(file).to_str().unwrap()).unwrap();
+        let scenario = shipped().load(folder.0.join(file).to_str().unwrap()).unwrap();
         let prepared = &systems(&scenario)[0];
         assert_eq!(prepared.protocol, protocol);
         for seed in (0..20).chain([scenario.seed()]) {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use reports::figure::{Figure, Options, Preset, render};
 use reports::lang::{self, Language, Table, Translator, translate};
+use scenarios::registry::shipped;
 use scenarios::{Lang, Scenario, Translations};
 use serde_json::json;
 
@@ -115,7 +116,7 @@ fn json_does_not_depend_on_the_language() {
 #[test]
 fn scenario_files_and_added_files_bring_translations() {
     let folder = Folder::new("lang-own");
-    let mut scenario = Scenario::load("split-brain").unwrap().value().clone();
+    let mut scenario = shipped().load("split-brain").unwrap().value().clone();
     (scenario["title"], scenario["lesson"]) = (json!("My title"), json!("My lesson."));
     scenario["variants"] = json!([]);
     scenario["translations"] = json!({"zh": {"My title": "我的标题"}});

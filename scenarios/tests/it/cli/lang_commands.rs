@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
 use reports::lang::{columns, invariant_title, translate};
+use scenarios::registry::shipped;
 use scenarios::{Lang, Scenario, Translations, registry};
 
 use crate::support::folder::Folder;
@@ -159,7 +160,7 @@ fn each_invariant_has_a_title() {
 
 #[test]
 fn sentences_have_the_titles_of_invariants_and_timers() {
-    let scenario = Scenario::load("split-brain").unwrap();
+    let scenario = shipped().load("split-brain").unwrap();
     let _language = Translations::load(Lang::Zh, &[]).unwrap().enter(Some(&scenario));
     assert_eq!(translate("violates isolation"), "违反“隔离性”");
     assert_eq!(translate("Also violated: `durability` · my-own"), "同时违反了“持久性”、my-own");

@@ -1,10 +1,11 @@
-//! Runs the binary and checks its output. Long because most of this file is expected output.
+//! Runs the binary and checks its output.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
 use std::process::{Command, Output};
 
 use insta::assert_snapshot;
+use scenarios::registry::shipped;
 
 use crate::support::folder::Folder;
 
@@ -427,7 +428,7 @@ fn list_prints_all_scenarios() {
     let listed = folder.answer("list");
     assert!(listed.starts_with("exit 0\nraft\n  "), "{listed}");
     for entry in scenarios::catalog::ALL {
-        let scenario = scenarios::Scenario::load(entry.name).unwrap();
+        let scenario = shipped().load(entry.name).unwrap();
         let line = listed.lines().find(|line| line.trim().split(' ').next() == Some(entry.name));
         let line = line.unwrap_or_else(|| panic!("`{}` is not listed", entry.name));
         assert!(line.contains(scenario.title()), "{line}");

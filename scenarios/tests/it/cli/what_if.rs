@@ -2,7 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
-use partitura::run::run;
+use partitura::internal::run::run;
+use scenarios::registry::shipped;
 use scenarios::{Scenario, prepare, what_if};
 use serde_json::{Value, json};
 use sim_engine::{Duration, EventKind, Instant, Recording, Trace, TraceEvent};
@@ -26,7 +27,7 @@ fn change(name: &str, steps: &Value, mut options: Value) -> Value {
 }
 
 fn trace(file: &str) -> Trace {
-    let scenario = Scenario::parse("test.json", file).unwrap();
+    let scenario = shipped().parse("test.json", file).unwrap();
     let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
     run(&prepared, scenario.seed(), Recording::Everything).trace
 }

@@ -3,11 +3,12 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
 use reports::charts::{Declared, Series};
+use scenarios::registry::shipped;
 use scenarios::{Problem, Scenario, charts, prepare, run, sample};
 use sim_engine::{EventKind, Recording};
 
 fn charts_of(name: &str, sets: &[&str], seeds: u64) -> Result<Vec<Declared>, Problem> {
-    let scenario = Scenario::load(name)?.with_sets(sets)?;
+    let scenario = shipped().load(name)?.with_sets(sets)?;
     let mut all = Vec::new();
     for system in scenario.systems() {
         let prepared = prepare(&scenario, system, None)?;
@@ -20,7 +21,7 @@ fn charts_of(name: &str, sets: &[&str], seeds: u64) -> Result<Vec<Declared>, Pro
 
 /// The details of the facts with a name.
 fn facts(scenario: &str, name: &str) -> Vec<String> {
-    let scenario = Scenario::load(scenario).unwrap();
+    let scenario = shipped().load(scenario).unwrap();
     let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
     let trace = run(&prepared, 0, Recording::Everything).trace;
     let facts = trace.events.iter().filter_map(|event| match &event.what {

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot read a figure must fail")]
 
 use reports::{Report, Story, StoryStep};
+use scenarios::registry::shipped;
 use scenarios::{Scenario, catalog, registry};
 use sim_engine::{Duration, EventKind, Instant, Meaning};
 
@@ -220,7 +221,7 @@ fn each_variant_of_the_course_has_a_figure_and_a_result() {
     let mut core = std::collections::BTreeSet::new();
     let mut lacking = Vec::new();
     for name in chapters().iter().flat_map(|chapter| variants_in(chapter.text())) {
-        let scenario = Scenario::load(&name).unwrap_or_else(|problem| panic!("{problem}"));
+        let scenario = shipped().load(&name).unwrap_or_else(|problem| panic!("{problem}"));
         let figure = &scenario.value()["figure"];
         // Charts and comparisons end with the range of their measure.
         let is_measured = figure["chart"].is_object() || !figure["shows"].is_array();

@@ -6,9 +6,10 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use partitura::file::Lang;
+use partitura::internal::file::Lang;
 use reports::comparison::Comparison;
 use scenarios::Translations;
+use scenarios::registry::shipped;
 use scenarios::{Scenario, catalog, compared, measure};
 
 use crate::figures::layout::report_of;
@@ -48,7 +49,7 @@ enum Size {
 
 /// Draws a picture of all systems of a scenario.
 fn draw_comparison(name: &str, size: Size, lang: Lang) -> String {
-    let scenario = Scenario::load(name).unwrap();
+    let scenario = shipped().load(name).unwrap();
     let _language = Translations::load(lang, &[]).unwrap().enter(Some(&scenario));
     let reports = systems(&scenario).into_iter().map(|prepared| {
         report_of(&prepared, measure(&scenario, &prepared, scenario.seed()).unwrap().0)

@@ -1,6 +1,7 @@
 //! Figures show terms to scale, what replicas store, and the machines of nodes.
 
 use reports::figure::{Options, render};
+use scenarios::registry::shipped;
 use scenarios::{Scenario, run};
 use sim_engine::Recording;
 
@@ -8,7 +9,7 @@ use crate::figures::layout::report_of;
 use crate::support::selection::systems;
 
 fn svg_of(name: &str) -> String {
-    let scenario = Scenario::load(name).unwrap_or_else(|problem| panic!("{problem}"));
+    let scenario = shipped().load(name).unwrap_or_else(|problem| panic!("{problem}"));
     let prepared = &systems(&scenario)[0];
     let report = report_of(prepared, run(prepared, scenario.seed(), Recording::Everything));
     render(&report, &Options::default()).svg

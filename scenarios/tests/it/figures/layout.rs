@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use reports::figure::{Detail, Figure, Options, Preset, render};
 use reports::{Contrast, Report, terminal};
+use scenarios::registry::shipped;
 use scenarios::{Prepared, Scenario, prepare, run};
 use sim_engine::{CauseGraph, Chain, DropCause, EventId, EventKind, Meaning, Recording, Trace};
 
@@ -148,7 +149,7 @@ fn losses(svg: &str) -> usize {
 
 #[test]
 fn lost_messages_are_drawn_or_counted() {
-    let scenario = Scenario::load("raft-chaos").unwrap();
+    let scenario = shipped().load("raft-chaos").unwrap();
     let sets =
         ["duration=1500ms", "workload.0.until=1300ms", "chaos.until=1s", "chaos.within=400ms"]
             .map(str::to_owned);
@@ -169,14 +170,14 @@ fn lost_messages_are_drawn_or_counted() {
 
 /// The run of a scenario whose figure chooses by itself, like that of a user's own file.
 pub(crate) fn without_lesson(name: &str) -> Report {
-    let changed = Scenario::load(name).and_then(|scenario| scenario.with_sets(&["figure=null"]));
+    let changed = shipped().load(name).and_then(|scenario| scenario.with_sets(&["figure=null"]));
     let scenario = changed.unwrap_or_else(|problem| panic!("{problem}"));
     report(&systems(&scenario)[0], scenario.seed())
 }
 
 /// The figure of a scenario with one system.
 fn svg_of(name: &str, detail: Detail) -> String {
-    let scenario = Scenario::load(name).unwrap_or_else(|problem| panic!("{problem}"));
+    let scenario = shipped().load(name).unwrap_or_else(|problem| panic!("{problem}"));
     let report = report(&systems(&scenario)[0], scenario.seed());
     render(&Report { detail, ..report }, &Options::default()).svg
 }
@@ -215,7 +216,7 @@ fn a_message_that_a_link_never_delivers_is_lost_at_the_cut() {
 
 #[test]
 fn the_story_of_a_failure_ends_where_the_violation_shows() {
-    let scenario = Scenario::load("raft-chaos").unwrap();
+    let scenario = shipped().load("raft-chaos").unwrap();
     let mut report = report(&prepare(&scenario, "raft", Some("no-dedupe")).unwrap(), 0);
     for invariant in ["exactly-once", "linearizability"] {
         report.subject = Some(invariant.to_owned());
@@ -265,7 +266,7 @@ fn check_well_formed(name: &str, svg: &str) {
 
 #[test]
 fn a_vote_on_a_replaced_connection_is_not_drawn_as_a_loss() {
-    let scenario = Scenario::load("zab-vote-order-epoch-zxid-sid@server-id").unwrap();
+    let scenario = shipped().load("zab-vote-order-epoch-zxid-sid@server-id").unwrap();
     let report = report(&systems(&scenario)[0], scenario.seed());
     let is_replaced =
         |what: &EventKind| matches!(what, EventKind::Dropped { why: DropCause::Superseded, .. });

@@ -2,10 +2,11 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
-use partitura::run::recorded;
+use partitura::internal::run::recorded;
 use reports::Story;
 use reports::figure::{Options, render};
 use reports::formats::{LessonText, terminal_of_lesson};
+use scenarios::registry::shipped;
 use scenarios::{Scenario, prepare};
 use sim_engine::Meaning;
 
@@ -19,7 +20,7 @@ fn printed(folder: &Folder, words: &str) -> String {
 }
 
 fn svg_of(name: &str) -> String {
-    let scenario = Scenario::load(name).unwrap();
+    let scenario = shipped().load(name).unwrap();
     let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
     render(&recorded(&prepared, scenario.seed(), String::new()), &Options::default()).svg
 }
@@ -96,7 +97,7 @@ fn several_systems_end_with_the_range_of_a_measure() {
 fn a_wrong_placeholder_of_a_result_is_refused() {
     let folder = Folder::new("lesson-results-refused");
     for placeholder in ["{99.node}", "{node}", "{0.form}"] {
-        let mut file = Scenario::load("split-brain").unwrap().value().clone();
+        let mut file = shipped().load("split-brain").unwrap().value().clone();
         file["figure"]["result"] = format!("It is {placeholder}.").into();
         assert_result(folder.file("own.json", &file.to_string()), "own.json", 2, "figure.result");
     }

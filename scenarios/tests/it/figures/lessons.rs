@@ -4,6 +4,7 @@
 
 use reports::figure::{Options, render};
 use reports::{Report, Story};
+use scenarios::registry::shipped;
 use scenarios::{Scenario, catalog, prepare};
 use serde_json::{Value, json};
 use sim_engine::{EventKind, Instant, Meaning, TraceEvent};
@@ -117,8 +118,8 @@ fn own(figure: &Value) -> String {
 fn report_of(name: &str, figure: &Value) -> Report {
     let folder = Folder::new(&format!("lessons-{name}"));
     folder.file("own.json", &own(figure));
-    let scenario = Scenario::load(folder.0.join("own.json").to_str().unwrap()).unwrap();
-    partitura::run::recorded(&prepare(&scenario, "s", None).unwrap(), 1, String::new())
+    let scenario = shipped().load(folder.0.join("own.json").to_str().unwrap()).unwrap();
+    partitura::internal::run::recorded(&prepare(&scenario, "s", None).unwrap(), 1, String::new())
 }
 
 #[test]

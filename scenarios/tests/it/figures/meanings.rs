@@ -6,6 +6,7 @@ use protocols::kit;
 use reports::figure::{Options, render};
 use reports::measure::Measured;
 use reports::{Report, Story};
+use scenarios::registry::shipped;
 use scenarios::{Scenario, prepare, run};
 use sim_engine::{Fact, Meaning, NodeId, Payload, Recording, Timer};
 
@@ -32,7 +33,7 @@ const FIGURES: [&str; 13] = [
 ];
 
 fn report(name: &str) -> Report {
-    let scenario = Scenario::load(name).unwrap();
+    let scenario = shipped().load(name).unwrap();
     let prepared = &systems(&scenario)[0];
     report_of(prepared, run(prepared, scenario.seed(), Recording::Everything))
 }
@@ -90,7 +91,7 @@ fn difference(one: &[String], other: &[String]) -> Vec<String> {
 fn marks_depend_on_meanings_and_not_on_words() {
     let mut runs = FIGURES.map(report).to_vec();
     // A failure, which shows at the reply that makes its history inconsistent.
-    let chaos = prepare(&Scenario::load("quorum-chaos").unwrap(), "quorum", Some("no-write-back"));
+    let chaos = prepare(&shipped().load("quorum-chaos").unwrap(), "quorum", Some("no-write-back"));
     let chaos = chaos.unwrap();
     runs.push(report_of(&chaos, run(&chaos, 42, Recording::Everything)));
     for report in runs {
@@ -132,7 +133,7 @@ fn measurements_depend_on_meanings_and_not_on_words() {
 #[test]
 fn an_unknown_subject_of_a_caption_is_an_error() {
     let change = r#"steps.5.about=["AppendEntriesRepl"]"#.to_owned();
-    let scenario = Scenario::load("split-brain").unwrap().with_sets(&[change]).unwrap();
+    let scenario = shipped().load("split-brain").unwrap().with_sets(&[change]).unwrap();
     let problem = prepare(&scenario, "raft", None).unwrap_err().to_string();
     assert!(problem.contains("about[0]") && problem.contains("`AppendEntriesReply`"), "{problem}");
 }
@@ -207,7 +208,7 @@ fn faults_describe_their_begin_and_end() {
     ];
     for (fault, begin, end) in faults {
         let step = format!(r#"steps=[{{"at": "10ms", "do": {fault}, "lasts": "50ms"}}]"#);
-        let scenario = Scenario::load("raft-three-rooms").unwrap().with_sets(&[step]).unwrap();
+        let scenario = shipped().load("raft-three-rooms").unwrap().with_sets(&[step]).unwrap();
         let prepared = &systems(&scenario)[0];
         let story = Story::of(&report_of(prepared, run(prepared, 0, Recording::Everything)));
         let has = |sentence| story.steps.iter().any(|step| step.sentence == sentence);

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use reports::Report;
 use reports::measure::{Measured, WriteState};
+use scenarios::registry::shipped;
 use scenarios::{Prepared, Run, Scenario, measure, prepare, run};
 use sim_engine::{
     Duration, Ending, EventKind, Instant, Key, NodeId, NodeView, Operation, Outcome, Recording,
@@ -274,7 +275,7 @@ fn check_comparison(name: &str, run: &Run, measured: &Measured) {
 
 #[test]
 fn numbers_of_comparisons_follow_from_their_events() {
-    let scenario = Scenario::load("one-partition-six-systems").unwrap();
+    let scenario = shipped().load("one-partition-six-systems").unwrap();
     for prepared in systems(&scenario) {
         let (run, measured) = measure(&scenario, &prepared, 3).unwrap();
         check_run(&scenario, &prepared, &run.outcome, &run.trace);
@@ -284,7 +285,7 @@ fn numbers_of_comparisons_follow_from_their_events() {
 
 #[test]
 fn quick_refusals_are_an_outage() {
-    let scenario = Scenario::load("sen-min-replicas-guard").unwrap();
+    let scenario = shipped().load("sen-min-replicas-guard").unwrap();
     let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
     let outcome = run(&prepared, scenario.seed(), Recording::Nothing).outcome;
     // One write every 200 ms.

@@ -2,7 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
-use partitura::document::plain_json;
+use partitura::internal::document::plain_json;
 use serde_json::{Value, json};
 use sim_engine::{Rng, RngPurpose};
 

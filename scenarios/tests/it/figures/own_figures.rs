@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
+use scenarios::registry::shipped;
 use serde_json::{Value, json};
 
 use crate::cli::accounts::orders;
@@ -54,7 +55,7 @@ fn the_start_before_the_first_step_is_left_out() {
 fn a_node_that_takes_no_part_has_no_lane() {
     let folder = Folder::new("own-figures-lanes");
     // Up to six servers all have a lane, so the ring gets a seventh.
-    let mut ring = scenarios::Scenario::load("shard-chord-finger-routing").unwrap().value().clone();
+    let mut ring = shipped().load("shard-chord-finger-routing").unwrap().value().clone();
     let seventh = json!({"name": "n31", "role": {"server": {"id": 31}}});
     ring["nodes"].as_array_mut().unwrap().push(seventh);
     folder.file("s.json", &ring.to_string());

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
+use scenarios::registry::shipped;
 use serde_json::json;
 
 use crate::support::folder::Folder;
@@ -36,7 +37,7 @@ fn a_picture_shows_the_figure_the_comparison_or_a_chart() {
     assert!(pdf.starts_with("%PDF") && pdf.contains("/MediaBox [0 0 960 540]"));
     assert!(pdf.contains("/FontDescriptor"), "the text stays text");
 
-    let mut scenario = scenarios::Scenario::load("split-brain").unwrap().value().clone();
+    let mut scenario = shipped().load("split-brain").unwrap().value().clone();
     let system = |name| json!({"name": name, "protocol": "raft"});
     scenario["systems"] = json!([system("one"), system("two")]);
     folder.file("two.json", &scenario.to_string());

@@ -2,9 +2,10 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
-use partitura::run::recorded;
+use partitura::internal::run::recorded;
 use reports::figure::{Options, Preset, render, steps};
 use reports::{Report, proof};
+use scenarios::registry::shipped;
 use scenarios::{Lang, Scenario, Translations, prepare};
 use sim_engine::{EventKind, Meaning};
 
@@ -14,7 +15,7 @@ use crate::support::selection::{is_protocol_selected, stride};
 pub(crate) const ROWS_MAX: usize = 45;
 
 fn failure(scenario: &str, system: &str, seed: u64, mutant: &str, invariant: &str) -> Report {
-    let prepared = prepare(&Scenario::load(scenario).unwrap(), system, Some(mutant)).unwrap();
+    let prepared = prepare(&shipped().load(scenario).unwrap(), system, Some(mutant)).unwrap();
     Report { subject: Some(invariant.to_owned()), ..recorded(&prepared, seed, String::new()) }
 }
 
@@ -112,7 +113,7 @@ fn all_formats_have_the_same_rows_and_the_terminal_states_the_violation_once() {
 #[test]
 fn only_the_messages_that_carry_a_value_depend_on_its_write() {
     let name = "quorum-new-old-inversion";
-    let prepared = prepare(&Scenario::load(name).unwrap(), "quorum", None).unwrap();
+    let prepared = prepare(&shipped().load(name).unwrap(), "quorum", None).unwrap();
     let trace = recorded(&prepared, 0, String::new()).trace;
     let mut carriers = 0;
     for event in &trace.events {
@@ -137,14 +138,14 @@ fn rows_have_all_presets_and_chinese() {
     let full = Report { detail: reports::figure::Detail::Full, ..report.clone() };
     assert!(proof::drawn(&full).is_none());
     let chinese = Translations::load(Lang::Zh, &[]).unwrap();
-    let _language = chinese.enter(Some(&Scenario::load("paxos-hidden-choice").unwrap()));
+    let _language = chinese.enter(Some(&shipped().load("paxos-hidden-choice").unwrap()));
     let texts = texts(&render(&report, &Options::default()).svg);
     assert!(texts.contains("缺陷首次在此生效") && texts.contains("矛盾之处"), "{texts}");
 }
 
 #[test]
 fn a_twin_lacks_a_fault_and_never_a_recovery() {
-    let scenario = Scenario::load("rcl-async-failover-loses-writes@old-master-resumes").unwrap();
+    let scenario = shipped().load("rcl-async-failover-loses-writes@old-master-resumes").unwrap();
     let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
     let subject = Some("acknowledged-writes-survive".to_owned());
     let report = Report { subject, ..recorded(&prepared, scenario.seed(), String::new()) };

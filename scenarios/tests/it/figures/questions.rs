@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use scenarios::registry::shipped;
 use scenarios::{Scenario, catalog, run};
 use serde_json::{Value, json};
 use sim_engine::{Meaning, Recording};
@@ -14,7 +15,7 @@ use crate::support::selection::systems;
 fn each_question_is_asked_and_the_main_systems_have_three() {
     let mut by_protocol: BTreeMap<String, usize> = BTreeMap::new();
     for entry in catalog::ALL.iter().filter(|entry| entry.text.contains("\"questions\"")) {
-        let scenario = Scenario::load(entry.name).unwrap();
+        let scenario = shipped().load(entry.name).unwrap();
         let mut asked = 0;
         for (prepared, system) in systems(&scenario).iter().zip(&scenario.file.systems) {
             let report = report_of(prepared, run(prepared, scenario.seed(), Recording::Everything));

@@ -4,6 +4,7 @@
 
 use reports::Report;
 use reports::figure::{Detail, Options, Preset, render, steps};
+use scenarios::registry::shipped;
 use scenarios::{Scenario, run};
 use sim_engine::Recording;
 
@@ -11,7 +12,7 @@ use crate::figures::layout::report_of;
 use crate::support::selection::systems;
 
 fn report(name: &str) -> Report {
-    let scenario = Scenario::load(name).unwrap_or_else(|problem| panic!("{problem}"));
+    let scenario = shipped().load(name).unwrap_or_else(|problem| panic!("{problem}"));
     let prepared = &systems(&scenario)[0];
     report_of(prepared, run(prepared, scenario.seed(), Recording::Everything))
 }

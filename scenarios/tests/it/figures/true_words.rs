@@ -4,15 +4,16 @@
 
 use reports::figure::{Options, render};
 use reports::{Report, terminal};
+use scenarios::registry::shipped;
 use scenarios::{Scenario, prepare};
 
 use crate::figures::layout::without_lesson;
 use crate::support::folder::{Folder, assert_result};
 
 fn report(name: &str, mutant: Option<&str>) -> Report {
-    let scenario = Scenario::load(name).unwrap();
+    let scenario = shipped().load(name).unwrap();
     let prepared = prepare(&scenario, scenario.systems()[0], mutant).unwrap();
-    partitura::run::recorded(&prepared, scenario.seed(), String::new())
+    partitura::internal::run::recorded(&prepared, scenario.seed(), String::new())
 }
 
 fn figure(name: &str) -> String {
@@ -189,9 +190,9 @@ fn keys_explain_the_marks_that_are_drawn() {
 
 #[test]
 fn a_busy_run_is_drawn_with_its_fault() {
-    let scenario = Scenario::load("one-partition-six-systems").unwrap();
+    let scenario = shipped().load("one-partition-six-systems").unwrap();
     let quorum = prepare(&scenario, "quorum", None).unwrap();
-    let report = partitura::run::recorded(&quorum, scenario.seed(), String::new());
+    let report = partitura::internal::run::recorded(&quorum, scenario.seed(), String::new());
     assert!(render(&report, &Options::default()).svg.contains("fault-partition-1"));
 }
 

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
+use scenarios::registry::shipped;
 use scenarios::{Scenario, concrete, prepare, randomized};
 use serde_json::{Value, json};
 
@@ -22,7 +23,7 @@ fn steps(scenario: &Scenario, seed: u64) -> Vec<Value> {
 }
 
 fn parsed(chaos: &Value) -> Scenario {
-    Scenario::parse("s.json", &with_chaos(chaos).to_string()).unwrap()
+    shipped().parse("s.json", &with_chaos(chaos).to_string()).unwrap()
 }
 
 #[test]
@@ -57,7 +58,7 @@ fn a_random_fault_may_forestall_a_step() {
     scenario["chaos"] = json!({"kinds": ["crash"]});
     folder.file("random.json", &scenario.to_string());
     assert_result(&folder, "random.json", 0, "crash: 2 injected, 1 took effect");
-    let parsed = Scenario::parse("random.json", &scenario.to_string()).unwrap();
+    let parsed = shipped().parse("random.json", &scenario.to_string()).unwrap();
     let listed = concrete(&parsed, &prepare(&parsed, "kafka", None).unwrap(), 42).unwrap();
     folder.file("listed.json", &listed.to_string());
     assert_result(&folder, "listed.json", 0, "crash: 2 injected, 1 took effect");
@@ -80,7 +81,7 @@ fn a_single_duration_is_a_range() {
     let single = parsed(&json!({"kinds": ["crash"], "every": "500ms"}));
     let range = parsed(&json!({"kinds": ["crash"], "every": {"min": "250ms", "max": "750ms"}}));
     assert_eq!(steps(&single, 1), steps(&range, 1));
-    let problem = Scenario::parse("s.json", &with_chaos(&json!({"every": 5})).to_string());
+    let problem = shipped().parse("s.json", &with_chaos(&json!({"every": 5})).to_string());
     assert!(problem.unwrap_err().to_string().contains("`min` and `max`"));
 }
 

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
+use scenarios::registry::shipped;
 use scenarios::{Prepared, Problem, Scenario, prepare, run};
 use serde_json::{Value, json};
 use sim_engine::Recording;
@@ -15,7 +16,7 @@ fn systems() -> Vec<Value> {
 }
 
 fn prepared(file: &Value) -> Result<Prepared, Problem> {
-    let scenario = Scenario::parse("s.json", &file.to_string())?;
+    let scenario = shipped().parse("s.json", &file.to_string())?;
     prepare(&scenario, scenario.systems()[0], None)
 }
 
@@ -83,7 +84,7 @@ fn the_hint_on_the_server_of_an_operation_works() {
 
         let mut file = json!({"protocol": system, "duration": "6s"});
         if hint.contains("--expanded") {
-            file = Scenario::parse("s.json", &file.to_string()).unwrap().expanded();
+            file = shipped().parse("s.json", &file.to_string()).unwrap().expanded();
             file["nodes"][0]["role"] = example["role"].take();
         } else {
             file["steps"] = json!([example]);

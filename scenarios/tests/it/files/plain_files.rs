@@ -5,6 +5,7 @@
 #![expect(clippy::print_stdout, reason = "the files that did not pass")]
 
 use scenarios::family::JUDGED;
+use scenarios::registry::shipped;
 use scenarios::{Scenario, prepare, run};
 use serde_json::{Value, json};
 use sim_engine::{Duration, Ending, InvariantKind, Operation, Outcome, Recording, Rng, RngPurpose};
@@ -90,7 +91,7 @@ fn workload(template: &Value, every: Duration) -> Value {
 fn plain_file(protocol: &str, number: u64, folder: &Folder) -> Value {
     let rng = &mut Rng::new(number, RngPurpose::Settings, 0);
     let template = folder.texts(&format!("new {protocol} --out -")).1;
-    let mut file = Scenario::parse("plain.json", &template).unwrap().value().clone();
+    let mut file = shipped().parse("plain.json", &template).unwrap().value().clone();
     let of_template: Duration = file["duration"].as_str().unwrap().parse().unwrap();
     let mut millis = (of_template.as_millis() * pick(&[1, 3, 5], rng)).max(3_000);
     if let Some((config, duration)) = product(protocol) {
@@ -222,7 +223,7 @@ fn sampled_a_system_that_stays_blocked_does_not_pass() {
             if is_known_to_block { (12, 20) } else { (sample(3, 12), sample(4, 20)) };
         for number in 0..files {
             let file = harsh_file(protocol, number, &folder).to_string();
-            let scenario = Scenario::parse("plain.json", &file).unwrap();
+            let scenario = shipped().parse("plain.json", &file).unwrap();
             let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
             let recovery = scenario.file.chaos.as_ref().unwrap().until.unwrap();
             for seed in 0..seeds {

@@ -5,6 +5,7 @@
 use std::fs;
 
 use scenarios::family::JUDGED;
+use scenarios::registry::shipped;
 use scenarios::{Problem, Scenario, concrete, prepare, randomized, run};
 use serde_json::Value;
 use sim_engine::{Digest, Recording};
@@ -42,12 +43,12 @@ fn each_default_of_the_reference_is_a_setting_that_changes_nothing() {
     let mut wrong = Vec::new();
     for protocol in protocols().map(|entry| entry.name) {
         let text = fs::read_to_string(format!("{ROOT}/templates/{protocol}.json")).unwrap();
-        let mut file = Scenario::parse("plain.json", &text).unwrap().value().clone();
+        let mut file = shipped().parse("plain.json", &text).unwrap().value().clone();
         // The groups and the map of `multi-raft` have no default.
         if let Some(config) = file["systems"][0].get_mut("config").and_then(Value::as_object_mut) {
             config.retain(|name, _| name == "groups" || name == "map");
         }
-        let plain = Scenario::parse("plain.json", &file.to_string()).unwrap();
+        let plain = shipped().parse("plain.json", &file.to_string()).unwrap();
         let system = plain.systems()[0];
         let defaults = defaults(protocol);
         assert!(!defaults.is_empty(), "{protocol}");
@@ -70,7 +71,7 @@ fn each_default_of_the_reference_is_a_setting_that_changes_nothing() {
 #[test]
 fn an_option_in_its_own_unit_survives_a_later_change() {
     let sets = ["config.renewalPercentThreshold=0.49", "duration=1400s"];
-    let scenario = Scenario::load("registry-eureka-dead-instance").unwrap().with_sets(&sets);
+    let scenario = shipped().load("registry-eureka-dead-instance").unwrap().with_sets(&sets);
     assert_eq!(scenario.unwrap().value()["systems"][0]["config"]["renewal_percent"], 49);
 }
 
@@ -78,12 +79,12 @@ fn an_option_in_its_own_unit_survives_a_later_change() {
 fn sampled_a_run_with_random_settings_repeats_from_its_file() {
     for judged in JUDGED.iter().filter(|judged| is_protocol_selected(judged.protocol)) {
         // Options can follow the name.
-        let scenario = Scenario::load(judged.scenario.split(' ').next().unwrap()).unwrap();
+        let scenario = shipped().load(judged.scenario.split(' ').next().unwrap()).unwrap();
         for system in scenario.systems() {
             for seed in 0..sample(3, 12) {
                 let drawn = randomized(&scenario, system, None, seed).unwrap();
                 let text = concrete(&drawn.scenario, &drawn.prepared, seed).unwrap().to_string();
-                let written = Scenario::parse("written.json", &text);
+                let written = shipped().parse("written.json", &text);
                 let again = written.and_then(|written| digest(&written, system, seed));
                 let first = digest(&drawn.scenario, system, seed).unwrap();
                 assert_eq!(again.unwrap(), first, "{} with seed {seed}", judged.scenario);

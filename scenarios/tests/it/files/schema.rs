@@ -6,11 +6,12 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use jsonschema::Validator;
+use scenarios::registry::shipped;
 use scenarios::{Scenario, catalog, prepare};
 use serde_json::{Value, json};
 
 fn validator() -> Validator {
-    let schema: Value = serde_json::from_str(&scenarios::schema()).unwrap();
+    let schema: Value = serde_json::from_str(&scenarios::registry::shipped().schema()).unwrap();
     assert!(jsonschema::meta::is_valid(&schema), "the schema is no schema");
     jsonschema::validator_for(&schema).unwrap()
 }
@@ -33,11 +34,11 @@ fn faults(validator: &Validator, file: &Value) -> String {
 fn generated_schema_is_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenario.schema.json");
     if std::env::var("REWRITE").is_ok() {
-        std::fs::write(&path, scenarios::schema()).unwrap();
+        std::fs::write(&path, scenarios::registry::shipped().schema()).unwrap();
     }
     let kept = std::fs::read_to_string(&path).unwrap_or_default();
     let hint = "the schema has changed; run `.ci/generate`";
-    assert_eq!(scenarios::schema(), kept, "{hint}");
+    assert_eq!(scenarios::registry::shipped().schema(), kept, "{hint}");
 }
 
 #[test]
@@ -47,7 +48,7 @@ fn catalog_and_variants_are_valid() {
         assert_eq!(faults(&validator, &file), "", "{name}");
         file["$schema"] = "../../scenario.schema.json".into();
         assert_eq!(faults(&validator, &file), "", "{name} with `$schema`");
-        let scenario = Scenario::parse(name, &file.to_string()).unwrap();
+        let scenario = shipped().parse(name, &file.to_string()).unwrap();
         for variant in scenario.variants() {
             let changed = scenario.clone().at_variant(variant).unwrap();
             assert_eq!(faults(&validator, changed.value()), "", "{name}@{variant}");
@@ -91,7 +92,7 @@ fn is_accepted(file: &Value) -> bool {
     let is_prepared = |scenario: &Scenario| {
         scenario.systems().iter().all(|system| prepare(scenario, system, None).is_ok())
     };
-    let all = Scenario::parse("f.json", &file.to_string()).and_then(Scenario::with_variants);
+    let all = shipped().parse("f.json", &file.to_string()).and_then(Scenario::with_variants);
     all.is_ok_and(|all| all.iter().all(is_prepared))
 }
 

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
+use scenarios::registry::shipped;
 use scenarios::{Run, Scenario, prepare, run};
 use serde_json::{Value, json};
 use sim_engine::{EventKind, Recording};
@@ -25,7 +26,7 @@ const HELPERS: [&str; 9] = [
 fn crash(protocol: &str, selector: &str) -> Option<Run> {
     let steps = json!([{"at": "15s", "do": {"crash": selector}}]);
     let file = json!({"protocol": protocol, "duration": "15001ms", "steps": steps});
-    let scenario = Scenario::parse("f.json", &file.to_string()).ok()?;
+    let scenario = shipped().parse("f.json", &file.to_string()).ok()?;
     let prepared = prepare(&scenario, scenario.systems()[0], None).ok()?;
     Some(run(&prepared, 1, Recording::Everything))
 }

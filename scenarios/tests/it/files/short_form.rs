@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
+use scenarios::registry::shipped;
 use scenarios::{Scenario, prepare, run};
 use serde_json::{Value, json};
 use sim_engine::Recording;
@@ -16,7 +17,7 @@ const SIX_LINES: &str = r#"{ "protocol": "raft", "nodes": 3,
   "expect": { "operations": { "ok": 2 } } }"#;
 
 fn parsed(text: &str) -> Scenario {
-    Scenario::parse("my file.json", text).unwrap_or_else(|problem| panic!("{problem}"))
+    shipped().parse("my file.json", text).unwrap_or_else(|problem| panic!("{problem}"))
 }
 
 fn changed(sets: &[&str]) -> Value {

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use scenarios::registry::shipped;
 use scenarios::{Scenario, prepare, run};
 use sim_engine::{EventKind, Recording};
 
@@ -34,7 +35,8 @@ const RIGHT: &str = r#"{
 /// The problem of the file with a part replaced.
 fn answer(from: &str, to: &str) -> String {
     assert_eq!(RIGHT.matches(from).count(), 1, "{from}");
-    Scenario::parse("f.json", &RIGHT.replace(from, to))
+    shipped()
+        .parse("f.json", &RIGHT.replace(from, to))
         .and_then(|scenario| prepare(&scenario, "raft", None))
         .map_or_else(|problem| problem.to_string(), |_| "fine".to_owned())
 }
@@ -146,7 +148,7 @@ fn link_between_rooms_requires_a_topology() {
     let start = RIGHT.find(r#"  "topology""#);
     let end = RIGHT.find(r#"  "nodes""#);
     let text = format!("{}{}", &RIGHT[..start.unwrap()], &RIGHT[end.unwrap()..]);
-    let scenario = Scenario::parse("f.json", &text).unwrap();
+    let scenario = shipped().parse("f.json", &text).unwrap();
     let problem = prepare(&scenario, "raft", None).unwrap_err().to_string();
     let what = "`place` and `between` require a `topology`";
     assert!(problem.contains(what), "{problem}");
@@ -173,24 +175,24 @@ const UNLIKE: &str = r#"{
 
 #[test]
 fn one_scenario_runs_on_systems_with_other_nodes() {
-    let scenario = Scenario::parse("f.json", UNLIKE).unwrap().with_sets(&["nodes=4"]).unwrap();
+    let scenario = shipped().parse("f.json", UNLIKE).unwrap().with_sets(&["nodes=4"]).unwrap();
     for (system, nodes) in [("raft", 5), ("2pc", 6)] {
         let prepared = prepare(&scenario, system, None).unwrap();
         let run = run(&prepared, 1, Recording::Everything);
         assert_eq!((run.trace.node_list.len(), run.unmet), (nodes, vec![]), "{system}");
         let concrete = scenarios::concrete(&scenario, &prepared, 1).unwrap().to_string();
-        let concrete = Scenario::parse("concrete", &concrete).unwrap();
+        let concrete = shipped().parse("concrete", &concrete).unwrap();
         let again =
             scenarios::run(&prepare(&concrete, system, None).unwrap(), 1, Recording::Nothing);
         assert_eq!(again.outcome.digest, run.outcome.digest, "{system}");
     }
     let wrong = UNLIKE.replace(r#""node": "n1""#, r#""node": "p1""#);
-    let scenario = Scenario::parse("f.json", &wrong).unwrap();
+    let scenario = shipped().parse("f.json", &wrong).unwrap();
     assert!(prepare(&scenario, "2pc", None).is_ok());
     assert!(prepare(&scenario, "raft", None).unwrap_err().what.contains("`p1`"));
     let common = UNLIKE.lines().find(|line| line.starts_with("  \"nodes\"")).unwrap();
     let problem =
-        Scenario::parse("f.json", &UNLIKE.replace(common, r#""nodes": [],"#)).unwrap_err();
+        shipped().parse("f.json", &UNLIKE.replace(common, r#""nodes": [],"#)).unwrap_err();
     assert_eq!(problem.what, "there must be 1 to 4000 nodes; found 0");
 }
 
@@ -230,7 +232,7 @@ fn delays(scenario: &Scenario, a: &str, b: &str) -> BTreeSet<u64> {
 
 #[test]
 fn delay_depends_on_the_rooms_of_the_nodes() {
-    let scenario = Scenario::parse("f.json", RIGHT).unwrap();
+    let scenario = shipped().parse("f.json", RIGHT).unwrap();
     let scenario = scenario.with_sets(&["network.delay=1ms"]).unwrap();
     assert_eq!(delays(&scenario, "n1", "n2"), [1].into());
     assert_eq!(delays(&scenario, "n1", "n3"), [2].into());
@@ -238,7 +240,7 @@ fn delay_depends_on_the_rooms_of_the_nodes() {
 
 #[test]
 fn cut_link_between_rooms_is_healed() {
-    let scenario = Scenario::parse("f.json", RIGHT).unwrap();
+    let scenario = shipped().parse("f.json", RIGHT).unwrap();
     let words = ["nodes.2.place=c", "nodes.2.role={\"server\": {}}"];
     let scenario = scenario.with_sets(&words).unwrap();
     let prepared = prepare(&scenario, "raft", None).unwrap();

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use scenarios::registry::shipped;
 use scenarios::{Scenario, cli, prepare, run};
 use sim_engine::Recording;
 
@@ -18,7 +19,7 @@ fn the_scenarios_in_the_pages_meet_their_expectations() {
         let start = text.find("```json\n").unwrap() + 8;
         let end = start + text[start..].find("```").unwrap();
         let scenario =
-            Scenario::parse(page, &text[start..end]).unwrap_or_else(|problem| panic!("{problem}"));
+            shipped().parse(page, &text[start..end]).unwrap_or_else(|problem| panic!("{problem}"));
         let prepared = prepare(&scenario, scenario.systems()[0], None)
             .unwrap_or_else(|problem| panic!("{problem}"));
         for seed in 0..seeds {

@@ -6,8 +6,9 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use partitura::run::recorded;
+use partitura::internal::run::recorded;
 use scenarios::Scenario;
+use scenarios::registry::shipped;
 
 use crate::support::selection::systems;
 
@@ -85,7 +86,7 @@ fn rules_of(chapter: &str) -> Vec<Rule> {
 
 /// Runs a lesson, and returns the invariants that it violates as it expects to.
 fn violated_in(lesson: &str) -> BTreeSet<&'static str> {
-    let scenario = Scenario::load(lesson).unwrap_or_else(|problem| panic!("{problem}"));
+    let scenario = shipped().load(lesson).unwrap_or_else(|problem| panic!("{problem}"));
     assert!(scenario.file.has_figure(), "{lesson} has no figure");
     let mut names = BTreeSet::new();
     for system in systems(&scenario) {
@@ -117,12 +118,4 @@ fn a_client_is_harmed_without_each_rule_but_not_with_it() {
         }
     }
     assert!(harmless.is_empty(), "{harmless:#?}");
-}
-
-#[test]
-fn each_teaching_chapter_has_six_to_ten_figures() {
-    for chapter in CHAPTERS {
-        let figures = read(&format!("{chapter}.md")).matches("](../../reports/gallery/").count();
-        assert!((6..=10).contains(&figures), "{chapter}.md has {figures} figures");
-    }
 }

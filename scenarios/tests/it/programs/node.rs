@@ -5,6 +5,7 @@
 
 use std::fs;
 
+use scenarios::registry::shipped;
 use scenarios::{Scenario, prepare};
 
 use crate::support::folder::Folder;
@@ -129,7 +130,7 @@ fn saved_scenario_works_with_other_commands_but_not_in_the_library() {
     expect(&folder, "sweep a.json --seeds 42..44", 1, "unique-ids");
     expect(&folder, "shrink a.json --seed 42 --out b.json", 0, "1 `crash`");
     expect(&folder, "replay b.json --no-files", 1, "violated again");
-    let scenario = Scenario::load(folder.0.join("a.json").to_str().unwrap()).unwrap();
+    let scenario = shipped().load(folder.0.join("a.json").to_str().unwrap()).unwrap();
     let problem = prepare(&scenario, "external", None).unwrap_err();
     assert!(problem.what.contains("only the command line"), "{problem}");
 }

@@ -36,7 +36,7 @@ fn lines(command: &str, flags: &Flags) -> Vec<String> {
 #[test]
 fn commands_flags_and_values_are_accepted() {
     let mut all = BTreeSet::new();
-    for release in Release::all() {
+    for release in Release::with_current_names() {
         for (command, flags) in commands(&release) {
             all.extend(lines(&command, &flags).into_iter().map(|line| (command.clone(), line)));
         }

@@ -34,7 +34,7 @@ fn keeps(current: &Value, recorded: &Value) -> bool {
 
 #[test]
 fn a_default_changes_only_with_a_migration() {
-    let schema: Value = serde_json::from_str(&scenarios::schema()).unwrap();
+    let schema: Value = serde_json::from_str(&scenarios::registry::shipped().schema()).unwrap();
     let mut defaults = json!({});
     collect(&schema, "", &mut defaults);
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use scenarios::registry::shipped;
 use scenarios::{Scenario, prepare, run};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -42,7 +43,7 @@ fn scenario_files_have_the_results_of_their_release() {
         for (argument, recorded) in release.current::<BTreeMap<String, Recorded>>("runs.json") {
             let corrections = corrections(&release, &argument);
             let argument = release.path(&argument);
-            let scenario = Scenario::load(&argument).unwrap();
+            let scenario = shipped().load(&argument).unwrap();
             let scenario = scenario.with_sets(corrections).unwrap();
             let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
             let run = run(&prepared, scenario.seed(), Recording::Nothing);

@@ -1,5 +1,6 @@
-//! Files and names of format 1 work without a conversion by the user.
+//! Files of format 1 work without a conversion by the user.
 
+use scenarios::registry::shipped;
 use scenarios::{Run, Scenario, prepare, run};
 use serde_json::{Value, json};
 use sim_engine::Recording;
@@ -65,7 +66,7 @@ fn note(file: &str) -> String {
 
 fn run_unchanged(corrected: &Corrected, mutant: Option<&str>) -> Run {
     let file = release().path(&format!("scenarios/{}", corrected.argument));
-    let scenario = Scenario::load(&file).unwrap();
+    let scenario = shipped().load(&file).unwrap();
     let prepared = prepare(&scenario, scenario.systems()[0], mutant).unwrap();
     run(&prepared, scenario.seed(), Recording::Nothing)
 }
@@ -90,7 +91,7 @@ fn corrected_runs_have_the_documented_causes_and_changes() {
 #[test]
 fn three_phase_commit_keeps_its_old_timeout() {
     let digest = |file: &Value| {
-        let scenario = Scenario::parse("a.json", &file.to_string()).unwrap();
+        let scenario = shipped().parse("a.json", &file.to_string()).unwrap();
         run(&prepare(&scenario, "a", None).unwrap(), 1, Recording::Nothing).outcome.digest
     };
     let mut file = json!({
@@ -207,12 +208,12 @@ fn problems_point_at_the_text_as_written() {
         (r#""duration": "1s""#, r#""nodes": []"#, "mine.json: `nodes`: duplicate key\nhint: "),
     ];
     for (from, to, expected) in cases {
-        let loaded = Scenario::parse("mine.json", &OLD.replace(from, to));
+        let loaded = shipped().parse("mine.json", &OLD.replace(from, to));
         let prepared = loaded.and_then(|file| prepare(&file.at_variant("v")?, "raft", None));
         let problem = prepared.unwrap_err().to_string();
         assert!(problem.starts_with(expected), "{problem}");
     }
-    assert_eq!(Scenario::parse("mine.json", OLD).unwrap().source(), OLD);
+    assert_eq!(shipped().parse("mine.json", OLD).unwrap().source(), OLD);
 }
 
 #[test]
@@ -228,29 +229,11 @@ fn damaged_old_summary_is_refused() {
 }
 
 #[test]
-fn old_paths_and_values_of_set_mean_the_current_ones() {
-    let cases = [
-        ("cast.0.count=7", "nodes.0.count=7"),
-        (r#"expect.breaks=["monotony"]"#, r#"expect.violates=["monotonicity"]"#),
-        (r#"systems.raft.expect={"may-break":[]}"#, r#"systems.raft.expect={"may-violate":[]}"#),
-        (r#"steps.0.do={"look":{}}"#, "steps.0.do=null"),
-        (
-            r#"steps[0].do={"calm-cpu":{"nodes":"everybody"}}"#,
-            r#"steps[0].do={"clear-cpu":{"nodes":"all nodes"}}"#,
-        ),
-    ];
-    let changed = |words| Scenario::load("raft-elect").unwrap().with_sets(&[words]).unwrap();
-    for (old, new) in cases {
-        assert_eq!(changed(old).value(), changed(new).value());
-    }
-}
-
-#[test]
 fn step_can_wait_for_the_old_name_of_a_state() {
     let steps = json!([{"when": {"role": {"role": "asking"}}, "do": {"look": {}}}]);
     let mut file: Value = release().json("scenarios/txn2-deadlock.json");
     file["steps"] = steps;
-    let scenario = Scenario::parse("a.json", &file.to_string()).unwrap();
+    let scenario = shipped().parse("a.json", &file.to_string()).unwrap();
     assert_eq!(
         scenario.value()["steps"],
         json!([{"when": {"role": {"role": "awaiting decision"}}}])
@@ -259,31 +242,22 @@ fn step_can_wait_for_the_old_name_of_a_state() {
 }
 
 #[test]
-fn old_variant_is_the_one_with_the_same_changes() {
+fn a_summary_names_the_variant_with_the_same_changes() {
     let release = release();
     for (name, variant) in [
         ("raft-leadership-transfer", "word-lost"),
         ("raft-read-paths", "without-asking"),
         ("raft-three-rooms", "data-centre-lost"),
     ] {
-        let current = Scenario::load(&format!("{name}@{variant}")).unwrap();
-        let file = Scenario::load(&release.path(&format!("scenarios/{name}.json"))).unwrap();
+        let current = shipped().load(name).unwrap();
+        let file = shipped().load(&release.path(&format!("scenarios/{name}.json"))).unwrap();
         let index = file.variants().iter().position(|own| *own == variant).unwrap();
-        assert_eq!(current.label(), format!("{name}@{}", current.variants()[index]));
-    }
-}
 
-#[test]
-fn old_flags_work_and_are_hidden() {
-    let folder = Folder::new("old-flags");
-    let words = "shrink raft-pause-and-lease --seed 0 --promise fresh-reads --format json";
-    assert_eq!(Printed::of(&folder, words).json()["invariant"], "no-stale-reads");
-    let table = Printed::of(&folder, "mutants txn2-deadlock --seeds 1 --format markdown").out;
-    let mutants = scenarios::registry::find("two-phase-commit").unwrap().mutants;
-    assert!(table.starts_with("| protocol | mutant | class | what it changes | caught by |\n"));
-    assert_eq!(table.matches("\n| two-phase-commit | `").count(), mutants.len());
-    for words in ["shrink --help", "mutants --help", "completions bash"] {
-        let out = Printed::of(&folder, words).out;
-        assert!(!out.contains("--promise") && !out.contains("markdown"), "{words}");
+        let mut summary: Value = release.json("summaries/merged.json");
+        summary["scenario"] = json!(format!("{name}@{variant}"));
+        let folder = Folder::new("old-variant");
+        let folder = folder.file("a.json", &summary.to_string());
+        let merged = Printed::of(folder, "merge a.json --format json").json();
+        assert_eq!(merged["scenario"], format!("{name}@{}", current.variants()[index]));
     }
 }

@@ -38,6 +38,11 @@ impl Release {
         folders.into_iter().map(Self).collect()
     }
 
+    /// The releases whose commands and names are still supported: all but 0.1.0.
+    fn with_current_names() -> Vec<Self> {
+        Self::all().into_iter().filter(|release| !release.has_format_1()).collect()
+    }
+
     /// The releases that have a file.
     fn with(file: &str) -> Vec<Self> {
         let mut releases = Self::all();

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use scenarios::registry::shipped;
 use scenarios::{Scenario, catalog, prepare};
 use serde_json::{Value, json};
 
@@ -11,13 +12,14 @@ type Lists = BTreeMap<String, Vec<String>>;
 
 #[test]
 fn scenarios_and_variants_load_with_their_systems() {
+    let releases = Release::with_current_names();
     let all: BTreeSet<_> =
-        Release::all().iter().flat_map(|release| release.json::<Lists>("catalog.json")).collect();
+        releases.iter().flat_map(|release| release.json::<Lists>("catalog.json")).collect();
     let mut loaded = BTreeMap::new();
     for (label, systems) in &all {
         let (name, variant) = label.split_once('@').unwrap_or((label, ""));
         let mut scenario =
-            loaded.entry(name).or_insert_with(|| Scenario::load(name).unwrap()).clone();
+            loaded.entry(name).or_insert_with(|| shipped().load(name).unwrap()).clone();
         if !variant.is_empty() {
             scenario = scenario.at_variant(variant).unwrap();
         }
@@ -35,12 +37,12 @@ fn scenario_of(protocol: &str) -> Scenario {
         let file: Value = serde_json::from_str(entry.text).unwrap();
         file["systems"].as_array().unwrap().iter().all(|system| system["protocol"] == protocol)
     });
-    Scenario::load(entry.unwrap().name).unwrap()
+    shipped().load(entry.unwrap().name).unwrap()
 }
 
 #[test]
 fn scenarios_can_name_every_invariant_fact_and_mutant() {
-    for release in Release::all() {
+    for release in Release::with_current_names() {
         let names: Lists = release.json("names.json");
         for protocol in names.keys().filter_map(|key| key.strip_suffix(" invariants")) {
             let list = |kind: &str| &names[&format!("{protocol} {kind}")];

@@ -1,5 +1,6 @@
 //! A concrete scenario has the same run as the seed from which it was made.
 
+use scenarios::registry::shipped;
 use scenarios::{Prepared, Scenario, concrete, prepare, run};
 use sim_engine::{ChaosKind, Recording};
 
@@ -13,7 +14,7 @@ fn assert_same(scenario: &Scenario, seed: u64) -> usize {
     for system in scenario.systems() {
         let random = prepare(scenario, system, None).unwrap_or_else(|why| panic!("{why}"));
         let text = written(scenario, &random, seed);
-        let parsed = Scenario::parse("written.json", &text).unwrap_or_else(|why| panic!("{why}"));
+        let parsed = shipped().parse("written.json", &text).unwrap_or_else(|why| panic!("{why}"));
         let written = prepare(&parsed, system, None).unwrap_or_else(|why| panic!("{why}"));
         let outcome = |prepared| run(prepared, seed, Recording::Nothing).outcome;
         assert_eq!(outcome(&random), outcome(&written), "{}, seed {seed}", scenario.label());
@@ -33,11 +34,11 @@ fn concrete_scenario_has_the_same_run() {
 fn concrete_random_faults_have_the_same_run() {
     for kind in ChaosKind::ALL {
         let sets = [format!("chaos.kinds=[\"{}\"]", kind.name()), "expect={}".to_owned()];
-        let scenario = Scenario::load("raft-chaos").unwrap().with_sets(&sets).unwrap();
+        let scenario = shipped().load("raft-chaos").unwrap().with_sets(&sets).unwrap();
         assert!(assert_same(&scenario, 3) > 5, "{} is drawn", kind.name());
     }
     let all = ChaosKind::ALL.map(|kind| format!("\"{}\"", kind.name())).join(",");
-    let scenario = Scenario::load("raft-chaos").unwrap();
+    let scenario = shipped().load("raft-chaos").unwrap();
     let scenario = scenario.with_sets(&[format!("chaos.kinds=[{all}]")]).unwrap();
     (0..6).for_each(|seed| assert!(assert_same(&scenario, seed) > 0, "something is drawn"));
 }

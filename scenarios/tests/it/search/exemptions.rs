@@ -15,7 +15,9 @@ fn read(path: &str) -> Value {
 
 fn finding(name: &str) -> Value {
     let text = read(&format!("../docs/findings/{name}.json")).to_string();
-    partitura::failure::Failure::parse(scenarios::registry::shipped(), name, &text).unwrap().run
+    partitura::internal::failure::Failure::parse(scenarios::registry::shipped(), name, &text)
+        .unwrap()
+        .run
 }
 
 #[test]

@@ -4,7 +4,8 @@
 
 use std::collections::BTreeSet;
 
-use partitura::failure::Failure;
+use partitura::internal::failure::Failure;
+use scenarios::registry::shipped;
 use scenarios::{Scenario, concrete, prepare, randomized, run};
 use serde_json::{Value, json};
 use sim_engine::{EventKind, Recording};
@@ -31,7 +32,7 @@ fn mild_with(changes: &[(&str, Value)]) -> Scenario {
     for (field, value) in changes {
         file["chaos"][field] = value.clone();
     }
-    Scenario::parse("mild", &file.to_string()).unwrap()
+    shipped().parse("mild", &file.to_string()).unwrap()
 }
 
 fn listed(scenario: &Scenario, seed: u64) -> Value {
@@ -101,7 +102,7 @@ fn a_wide_search_fails_where_the_file_does() {
 #[test]
 fn random_settings_keep_each_set() {
     let sets = ["nodes=3", "config.tickTime=150", "network.delay=30ms", "chaos.within=1s"];
-    let scenario = Scenario::load("zab-chaos").unwrap().with_sets(&sets).unwrap();
+    let scenario = shipped().load("zab-chaos").unwrap().with_sets(&sets).unwrap();
     let groups = scenario.value()["nodes"].as_array().unwrap();
     let counted = groups.iter().position(|group| group["count"] == 3).unwrap();
     let count = format!("/nodes/{counted}/count");
@@ -191,6 +192,6 @@ fn no_seed_of_an_aimed_search_lacks_the_faults_of_the_file() {
 fn the_number_of_nodes_is_that_of_the_servers() {
     let mut file = mild();
     file["nodes"][0] = json!({"count": 2, "prefix": "c", "role": {"client": {}}});
-    let scenario = Scenario::parse("mild", &file.to_string()).unwrap();
+    let scenario = shipped().parse("mild", &file.to_string()).unwrap();
     assert_eq!(scenario.with_sets(&["nodes=5"]).unwrap().value()["nodes"][1]["count"], 5);
 }

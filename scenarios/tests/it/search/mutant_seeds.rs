@@ -5,7 +5,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
-use scenarios::registry::Entry;
+use scenarios::registry::{Entry, shipped};
 use scenarios::{Prepared, Scenario, prepare, run};
 use sim_engine::{MutantClass, MutantInfo, Recording};
 
@@ -55,7 +55,7 @@ impl Catch {
         let invariant = self.invariant.as_str();
         let info = bugs(protocol).find(|info| info.mutant.0 == self.mutant);
         let is_declared = info.is_some_and(|info| info.violates.contains(&invariant));
-        let Ok(scenario) = Scenario::load(&self.scenario) else { return false };
+        let Ok(scenario) = shipped().load(&self.scenario) else { return false };
         let is_violated = |mutant| {
             let prepared = prepare(&scenario, &self.system, mutant).ok()?;
             Some(violated(&prepared, self.seed).contains(&invariant))

@@ -2,8 +2,9 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
-use partitura::failure::{hunt, stages};
-use partitura::sweep::Workers;
+use partitura::internal::failure::{hunt, stages};
+use partitura::internal::sweep::Workers;
+use scenarios::registry::shipped;
 use serde_json::{Value, json};
 use sim_engine::MutantInfo;
 
@@ -68,7 +69,7 @@ fn an_expected_finding_is_ticked_only_if_it_is_found() {
 fn only_a_declared_invariant_catches_a_mutant() {
     let raft = scenarios::registry::find("raft").unwrap();
     let info = raft.mutants.iter().find(|info| info.mutant.0 == "vote-not-durable").unwrap();
-    let scenario = scenarios::Scenario::load("raft-vote-survives-crash").unwrap();
+    let scenario = shipped().load("raft-vote-survives-crash").unwrap();
     let stages = stages(raft, &[(*scenario).clone()]).unwrap();
     let wrong = MutantInfo { violates: &["log-matching"], ..*info };
     let workers = Workers::new(Some(1));

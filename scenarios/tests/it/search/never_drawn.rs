@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use scenarios::family::JUDGED;
+use scenarios::registry::shipped;
 use scenarios::{Prepared, Problem, Scenario, prepare, randomized, registry, run};
 use serde_json::{Value, json};
 use sim_engine::{EventKind, Recording};
@@ -82,7 +83,7 @@ fn random_settings_move_and_wipe_a_sentinel_and_enlarge_a_cluster() {
 /// The scenario with random faults. Its seeds also draw its variants.
 fn chaos(protocol: &str) -> Scenario {
     let judged = JUDGED.iter().find(|it| it.protocol == protocol).expect("a shipped protocol");
-    Scenario::load(judged.scenario).expect("a scenario of the catalog")
+    shipped().load(judged.scenario).expect("a scenario of the catalog")
 }
 
 fn items(list: &Value) -> impl Iterator<Item = &Value> {

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
+use scenarios::registry::shipped;
 use scenarios::{Scenario, randomized};
 use serde_json::{Value, json};
 
@@ -21,7 +22,7 @@ fn has_spares(file: &Value) -> bool {
 
 #[test]
 fn one_scenario_draws_variants_commands_reactions_and_lasting_failures() {
-    let files = drawn(&Scenario::load("raft-chaos").unwrap());
+    let files = drawn(&shipped().load("raft-chaos").unwrap());
     assert!(files.iter().any(has_spares) && !files.iter().all(has_spares));
     for part in ["\"admin\"", "\"fact\"", "that node", "\"core\""] {
         let has_part = |file: &&Value| format!("{}{}", file["steps"], file["chaos"]).contains(part);
@@ -32,7 +33,7 @@ fn one_scenario_draws_variants_commands_reactions_and_lasting_failures() {
 
 #[test]
 fn no_variant_is_drawn_over_a_named_one_or_over_a_change() {
-    let scenario = Scenario::load("raft-chaos").unwrap();
+    let scenario = shipped().load("raft-chaos").unwrap();
     let named = scenario.clone().at_variant("pre-vote").unwrap();
     assert!(!drawn(&named).iter().any(has_spares));
     let changed = scenario.with_sets(&["nodes=3".to_owned()]).unwrap();
@@ -68,7 +69,7 @@ fn a_step_reacts_at_the_node_of_its_event_until_its_time_is_over() {
 
 #[test]
 fn no_drawn_object_drops_the_setting_of_a_variant() {
-    let scenario = Scenario::load("sentinel-chaos@later-failover").unwrap();
+    let scenario = shipped().load("sentinel-chaos@later-failover").unwrap();
     // Every fifth seed is strict, and has the quorum of those conditions.
     for seed in (0..12).filter(|seed| seed % 5 != 4) {
         let drawn = randomized(&scenario, "sentinel", None, seed).unwrap().scenario;

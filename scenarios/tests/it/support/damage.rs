@@ -2,6 +2,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use scenarios::registry::shipped;
 use scenarios::{Scenario, catalog, prepare};
 use serde_json::Value;
 use sim_engine::{Rng, RngPurpose};
@@ -121,7 +122,7 @@ pub(crate) fn answer(bytes: &[u8]) -> Answer {
         return Answer::Refused("not UTF-8".to_owned());
     };
     let read = || -> Result<(), scenarios::Problem> {
-        let scenario = Scenario::parse("file.json", text)?;
+        let scenario = shipped().parse("file.json", text)?;
         let variants =
             scenario.variants().into_iter().map(|name| scenario.clone().at_variant(name));
         let variants: Vec<Scenario> = variants.collect::<Result<_, _>>()?;

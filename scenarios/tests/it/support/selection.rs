@@ -4,7 +4,7 @@
 use std::sync::LazyLock;
 
 use scenarios::family::JUDGED;
-use scenarios::registry::{self, Entry};
+use scenarios::registry::{self, Entry, shipped};
 use scenarios::{Prepared, Scenario, catalog, prepare};
 
 /// The word that restricts the tests.
@@ -55,7 +55,7 @@ pub(crate) fn protocols() -> impl Iterator<Item = &'static Entry> {
 /// The selected scenarios and variants. Those with the tag `slow` are checked but not returned.
 pub(crate) fn scenarios() -> &'static [Scenario] {
     static SELECTED: LazyLock<Vec<Scenario>> = LazyLock::new(|| {
-        let loaded = catalog::ALL.iter().map(|entry| Scenario::load(entry.name)?.with_variants());
+        let loaded = catalog::ALL.iter().map(|entry| shipped().load(entry.name)?.with_variants());
         let mut all: Vec<Scenario> =
             loaded.flat_map(|it| it.unwrap_or_else(|why| panic!("{why}"))).collect();
         all.retain(|scenario| {

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::path::Path;
 
+use scenarios::registry::shipped;
 use scenarios::{Run, Scenario, catalog, registry, run};
 use serde_json::Value;
 use sim_engine::{EventKind, Recording};
@@ -48,7 +49,7 @@ fn every_regression_file_meets_its_expectation() {
     let mut failures = String::new();
     for file in files {
         let name = file.to_str().unwrap();
-        for scenario in Scenario::load(name).unwrap().with_variants().unwrap() {
+        for scenario in shipped().load(name).unwrap().with_variants().unwrap() {
             for prepared in systems(&scenario) {
                 let mut unmet = run(&prepared, scenario.seed(), Recording::Nothing).unmet;
                 if NEVER_RECOVER.iter().any(|own| scenario.argument().ends_with(own)) {

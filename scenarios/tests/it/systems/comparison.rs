@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use reports::charts::{self, Series};
 use reports::measure::{Failover, Measured, WriteState};
+use scenarios::registry::shipped;
 use scenarios::{Scenario, catalog, measure, prepare};
 
 use crate::support::folder::Folder;
@@ -35,7 +36,7 @@ fn runs(scenario: &Scenario, system: &str, seeds: Range<u64>) -> Vec<Measured> {
 }
 
 fn partitioned(system: &str) -> Vec<Measured> {
-    runs(&Scenario::load(PARTITION).unwrap(), system, seeds())
+    runs(&shipped().load(PARTITION).unwrap(), system, seeds())
 }
 
 /// The milliseconds in a state: beside the old leader, and beside the majority.
@@ -45,7 +46,7 @@ fn sides(run: &Measured, state: WriteState) -> [u64; 2] {
 
 #[test]
 fn consensus_loses_nothing_and_has_a_gap_without_leader() {
-    let paxos = Scenario::load(&format!("{PARTITION}@multi-paxos")).unwrap();
+    let paxos = shipped().load(&format!("{PARTITION}@multi-paxos")).unwrap();
     let paxos = runs(&paxos, "multi-paxos", 0..3);
     for run in ["raft", "zab"].into_iter().flat_map(partitioned).chain(paxos) {
         let [old, majority] = sides(&run, WriteState::Unavailable);
@@ -83,7 +84,7 @@ fn asynchronous_replication_loses_the_writes_of_a_known_window() {
 /// The lease of 2 s was renewed at most a third of its term before the partition.
 #[test]
 fn a_lease_limits_the_loss_of_an_asynchronous_primary() {
-    let scenario = Scenario::load(&format!("{PARTITION}@primary-backup")).unwrap();
+    let scenario = shipped().load(&format!("{PARTITION}@primary-backup")).unwrap();
     for (system, lost) in [("primary-backup", 0..=0), ("primary-backup+async", 26..=41)] {
         for run in runs(&scenario, system, 0..2) {
             assert!(lost.contains(&run.lost.unwrap()), "{system}: {:?}", run.lost);
@@ -95,13 +96,13 @@ fn a_lease_limits_the_loss_of_an_asynchronous_primary() {
 #[test]
 fn an_isolated_leader_of_an_in_sync_set_loses_writes_only_with_acks_1() {
     for name in ["elasticsearch", "kafka"] {
-        let scenario = Scenario::load(&format!("{PARTITION}@{name}")).unwrap();
+        let scenario = shipped().load(&format!("{PARTITION}@{name}")).unwrap();
         for run in runs(&scenario, name, 0..2) {
             let [old, _] = sides(&run, WriteState::Unavailable);
             assert!(run.lost == Some(0) && old >= 8_950, "{name} {}: {old} ms", run.seed);
         }
     }
-    let scenario = Scenario::load(&format!("{PARTITION}@kafka")).unwrap();
+    let scenario = shipped().load(&format!("{PARTITION}@kafka")).unwrap();
     for run in runs(&scenario, "kafka+acks-1", 0..2) {
         let [old, majority] = sides(&run, WriteState::Lost);
         assert!(old >= 8_950 && majority == 0, "{}: {old} ms", run.seed);
@@ -124,7 +125,7 @@ fn quorum_reads_are_stale_only_without_write_back() {
             "config.client_retry=20ms",
             r#"expect={"may-violate": ["linearizability"]}"#,
         ];
-        let scenario = Scenario::load("quorum-steady").unwrap().with_sets(&sets).unwrap();
+        let scenario = shipped().load("quorum-steady").unwrap().with_sets(&sets).unwrap();
         runs(&scenario, "quorum", seeds()).iter().map(|run| run.stale_reads).sum::<u64>()
     };
     assert!(stale("config.reads=plain") > 0);
@@ -134,7 +135,7 @@ fn quorum_reads_are_stale_only_without_write_back() {
 #[test]
 fn every_comparison_meets_its_expectation_and_checks_all_writes() {
     for entry in catalog::ALL.iter().filter(|entry| entry.text.contains("\"read-back\"")) {
-        let scenario = Scenario::load(entry.name).unwrap();
+        let scenario = shipped().load(entry.name).unwrap();
         for system in scenario.systems() {
             assert!(runs(&scenario, system, 42..43)[0].lost.is_some(), "{} {system}", entry.name);
         }
@@ -164,7 +165,7 @@ fn a_run_of_several_systems_prints_a_table_and_writes_pictures() {
 fn a_short_timeout_makes_failovers_fast_and_some_of_them_false() {
     let series = ["50ms", "800ms"].map(|tick| {
         let varied = vec![format!("config.tick_time={tick}")];
-        let scenario = Scenario::load("failover-timeout").unwrap().with_sets(&varied).unwrap();
+        let scenario = shipped().load("failover-timeout").unwrap().with_sets(&varied).unwrap();
         Series { system: "zab".to_owned(), varied, runs: runs(&scenario, "zab", 0..3) }
     });
     let files = charts::files(&series, "");
@@ -178,7 +179,7 @@ fn a_short_timeout_makes_failovers_fast_and_some_of_them_false() {
 
 #[test]
 fn each_lock_has_two_holders_after_the_faults_that_it_does_not_tolerate() {
-    let scenario = Scenario::load("lock-same-faults").unwrap();
+    let scenario = shipped().load("lock-same-faults").unwrap();
     let report = |prepared| {
         let run = scenarios::run(&prepared, scenario.seed(), sim_engine::Recording::Everything);
         crate::figures::layout::report_of(&prepared, run)

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
 use scenarios::Scenario;
+use scenarios::registry::shipped;
 use serde_json::{Value, json};
 use sim_engine::{Ending, Instant, Reply};
 
@@ -29,7 +30,7 @@ fn run(config: &Value, steps: &[Value], seed: u64) -> Told {
         "duration": "90s",
         "steps": steps
     });
-    let told = Told::of(&Scenario::parse("s.json", &file.to_string()).unwrap(), None, seed);
+    let told = Told::of(&shipped().parse("s.json", &file.to_string()).unwrap(), None, seed);
     assert_eq!(told.violated(), [""; 0], "seed {seed}");
     told
 }

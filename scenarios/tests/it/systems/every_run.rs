@@ -4,8 +4,8 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use partitura::run::recorded;
-use partitura::sweep::Workers;
+use partitura::internal::run::recorded;
+use partitura::internal::sweep::Workers;
 use reports::Report;
 use reports::figure::{Figure, Options, render};
 use scenarios::{Prepared, Scenario, prepare};

@@ -1,6 +1,7 @@
 //! An invariant declares the steps that it reads. With all other steps, its result is the same.
 
 use scenarios::family::JUDGED;
+use scenarios::registry::shipped;
 use scenarios::{Scenario, randomized, run};
 use sim_engine::{InvariantResult, Outcome, Recording, Status};
 
@@ -28,7 +29,7 @@ fn counts(outcome: &Outcome) -> Vec<(&'static str, u64)> {
 #[test]
 fn sampled_runs_of_all_protocols_have_the_same_verdicts_with_every_step() {
     for judged in JUDGED.iter().filter(|judged| is_protocol_selected(judged.protocol)) {
-        let scenario = Scenario::load(judged.scenario.split(' ').next().unwrap()).unwrap();
+        let scenario = shipped().load(judged.scenario.split(' ').next().unwrap()).unwrap();
         let mut systems = scenario.file.systems.iter();
         let system = systems.find(|system| system.protocol == judged.protocol).unwrap();
         let protocols = scenarios::registry::ALL.iter();

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
 use scenarios::Scenario;
+use scenarios::registry::shipped;
 use serde_json::{Value, json};
 use sim_engine::Duration;
 
@@ -27,7 +28,7 @@ fn scenario(config: &Value, steps: &Value) -> Scenario {
         ],
         "steps": steps
     });
-    Scenario::parse("s.json", &file.to_string()).unwrap()
+    shipped().parse("s.json", &file.to_string()).unwrap()
 }
 
 /// HBase's `TestLogRollAbort.testLogRollAfterSplitStart`.

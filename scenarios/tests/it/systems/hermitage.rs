@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
+use scenarios::registry::shipped;
 use scenarios::{Scenario, prepare, run};
 use serde_json::{Value, json};
 use sim_engine::{Ending, OperationRecord, Outcome, Recording};
@@ -47,7 +48,7 @@ fn play(case: &Value, level: &str, required: Option<&str>) -> Outcome {
         ],
         "duration": "100s", "operations": operations.collect::<Vec<_>>()
     });
-    let scenario = Scenario::parse("case.json", &scenario.to_string()).unwrap();
+    let scenario = shipped().parse("case.json", &scenario.to_string()).unwrap();
     run(&prepare(&scenario, "mvcc", None).unwrap(), 1, Recording::Nothing).outcome
 }
 

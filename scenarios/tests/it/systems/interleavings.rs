@@ -3,6 +3,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
+use scenarios::registry::shipped;
 use scenarios::{Scenario, prepare, run};
 use serde_json::{Value, json};
 use sim_engine::{Ending, EventKind, Instant, Outcome, Recording, Trace};
@@ -137,7 +138,7 @@ impl Case {
             "network": {"delay": "1ms"}, "disk": {"sync": "100us"},
             "duration": time(ticks), "operations": operations, "steps": crashes
         });
-        Scenario::parse("case.json", &scenario.to_string()).unwrap()
+        shipped().parse("case.json", &scenario.to_string()).unwrap()
     }
 
     /// The first step that differs, or else the violated invariants.

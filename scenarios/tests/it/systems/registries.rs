@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
 use scenarios::Scenario;
+use scenarios::registry::shipped;
 use serde_json::{Value, json};
 
 use crate::support::folder::{Folder, assert_result};
@@ -31,7 +32,7 @@ fn file(protocol: &str, instances: u64, steps: &Value, duration: &str) -> String
 }
 
 fn run(protocol: &str, instances: u64, steps: &Value, duration: &str, seed: u64) -> Told {
-    let scenario = Scenario::parse("s.json", &file(protocol, instances, steps, duration)).unwrap();
+    let scenario = shipped().parse("s.json", &file(protocol, instances, steps, duration)).unwrap();
     let told = Told::of(&scenario, None, seed);
     assert_eq!(told.violated(), [""; 0], "{protocol}, seed {seed}");
     told
@@ -143,7 +144,7 @@ fn consul_marks_no_instance_critical_before_its_start_or_after_its_stop() {
     let mut file: Value = file("consul", 2, &steps, "1000s").parse().unwrap();
     let late = json!({"name": "late", "role": {"instance": {}}, "late": true});
     file["nodes"].as_array_mut().unwrap().push(late);
-    let told = Told::of(&Scenario::parse("s.json", &file.to_string()).unwrap(), None, 1);
+    let told = Told::of(&shipped().parse("s.json", &file.to_string()).unwrap(), None, 1);
     assert_eq!(told.0.outcome.milestones.get("marked-critical"), None);
     assert_eq!(told.times("n1", "listed", "instance=late").len(), 1);
 }
@@ -169,7 +170,7 @@ fn eureka_starts_as_spring_cloud_if_a_setting_has_its_name() {
     let first_list = |config: Value| {
         let mut file: Value = file("eureka", 2, &json!([]), "1000s").parse().unwrap();
         file["systems"][0]["config"] = config;
-        let told = Told::of(&Scenario::parse("s.json", &file.to_string()).unwrap(), None, 1);
+        let told = Told::of(&shipped().parse("s.json", &file.to_string()).unwrap(), None, 1);
         told.times("c", "lists", "")[0].as_millis() / 1_000
     };
     // The cache of the server, and the next fetch.
@@ -184,7 +185,7 @@ fn a_server_of_spring_cloud_that_starts_empty_evicts_before_its_first_count() {
     let steps = json!([{"at": "100s", "do": {"crash": {"node": "i1"}}}]);
     let mut file: Value = file("eureka", 20, &steps, "1000s").parse().unwrap();
     file["systems"][0]["config"] = json!({"server.registry-sync-retries": 0});
-    let told = Told::of(&Scenario::parse("s.json", &file.to_string()).unwrap(), None, 1);
+    let told = Told::of(&shipped().parse("s.json", &file.to_string()).unwrap(), None, 1);
     assert_eq!(told.violated(), [""; 0]);
     assert!(told.times("n1", "lease-expired", "instance=i1")[0].as_millis() < 400_000);
 }

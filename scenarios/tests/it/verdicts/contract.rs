@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use partitura::{Test, TestError};
 use scenarios::Scenario;
+use scenarios::registry::shipped;
 use serde_json::{Value, json};
 use sim_engine::{Rng, RngPurpose};
 
@@ -63,21 +64,21 @@ fn generated(number: u64) -> Value {
 
 /// The exit code of a command, and its runs with each kind of harm.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-struct Verdict {
+struct Answered {
     code: i32,
     counts: [u64; 3],
 }
 
-fn verdict(folder: &Folder, words: &str) -> Verdict {
+fn verdict(folder: &Folder, words: &str) -> Answered {
     let (code, out, notes) = folder.texts(&format!("{words} --format json"));
     let printed: Value = serde_json::from_str(&out).unwrap_or_else(|_| panic!("{words}: {notes}"));
     let let_through = &printed.get(0).unwrap_or(&printed)["let_through"];
     let kinds = ["accepted_violations", "stale_reads", "unserved_clients"];
-    Verdict { code, counts: kinds.map(|kind| let_through[kind]["runs"].as_u64().unwrap_or(0)) }
+    Answered { code, counts: kinds.map(|kind| let_through[kind]["runs"].as_u64().unwrap_or(0)) }
 }
 
-fn sum_of_single_runs(folder: &Folder) -> Verdict {
-    let mut sum = Verdict::default();
+fn sum_of_single_runs(folder: &Folder) -> Answered {
+    let mut sum = Answered::default();
     for seed in 0..SEEDS {
         let single = verdict(folder, &format!("f.json --seed {seed} --no-files"));
         if sum.code != 1 && single.code != 0 {
@@ -90,7 +91,7 @@ fn sum_of_single_runs(folder: &Folder) -> Verdict {
     sum
 }
 
-fn merged_shards(folder: &Folder) -> Verdict {
+fn merged_shards(folder: &Folder) -> Answered {
     for shard in [1, 2] {
         folder.run(&format!("test f.json --seeds {SEEDS} --shard {shard}/2 --out shards"));
     }
@@ -98,7 +99,7 @@ fn merged_shards(folder: &Folder) -> Verdict {
 }
 
 fn code_of_rust_test(folder: &Folder, file: &Value) -> i32 {
-    let scenario = Scenario::parse("f.json", &file.to_string()).unwrap();
+    let scenario = shipped().parse("f.json", &file.to_string()).unwrap();
     match Test::new(&scenario).seeds(0..SEEDS).out(folder.0.join("rust")).run() {
         Ok(()) => 0,
         Err(TestError::Failed { .. }) => 1,

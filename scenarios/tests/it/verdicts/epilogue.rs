@@ -4,6 +4,7 @@
 
 use std::path::Path;
 
+use scenarios::registry::shipped;
 use scenarios::{Scenario, prepare, run};
 use serde_json::{Value, json};
 use sim_engine::verdict::{Subject, Weight};
@@ -22,7 +23,7 @@ pub(super) fn folder_with(name: &str) -> Folder {
 }
 
 fn run_file(file: &Value, seed: u64, recording: Recording) -> scenarios::Run {
-    let scenario = Scenario::parse("f.json", &file.to_string()).unwrap();
+    let scenario = shipped().parse("f.json", &file.to_string()).unwrap();
     let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
     run(&prepared, seed, recording)
 }
@@ -135,7 +136,7 @@ fn a_client_that_cannot_leave_a_lost_server_is_not_blamed() {
     ] {
         let mut file = script(protocol, &json!({ "crash": "n2" }));
         file["config"] = config;
-        let scenario = Scenario::parse("f.json", &file.to_string()).unwrap();
+        let scenario = shipped().parse("f.json", &file.to_string()).unwrap();
         file["nodes"] = scenario.value()["nodes"].clone();
         file["nodes"][0]["role"]["client"] = client;
 
@@ -216,8 +217,8 @@ fn a_wipe_of_a_running_node_is_not_reported_as_done() {
 
 /// A script with up to three faults. It ends all of them if `is_healed`.
 fn generate(system: &str, number: u64, is_healed: bool) -> Value {
-    let usual = Scenario::parse("f.json", &json!({ "protocol": system }).to_string()).unwrap();
-    let nodes = partitura::check::nodes_of(&usual.file, 0).unwrap();
+    let usual = shipped().parse("f.json", &json!({ "protocol": system }).to_string()).unwrap();
+    let nodes = partitura::internal::check::nodes_of(&usual.file, 0).unwrap();
     let servers = nodes.iter().filter(|node| node.role.get("client").is_none());
     let servers: Vec<&str> = servers.map(|node| node.name.as_str()).collect();
     let unit = (usual.file.duration.as_millis() / 6).max(300);

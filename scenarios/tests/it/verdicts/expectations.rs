@@ -59,7 +59,7 @@ fn with_random_faults(mut file: Value) -> Value {
 }
 
 fn fields() -> Vec<String> {
-    let schema: Value = scenarios::schema().parse().unwrap();
+    let schema: Value = scenarios::registry::shipped().schema().parse().unwrap();
     schema["$defs"]["ExpectFile"]["properties"].as_object().unwrap().keys().cloned().collect()
 }
 

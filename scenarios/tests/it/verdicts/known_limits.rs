@@ -4,8 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use partitura::failure::Failure;
-use partitura::run::Prepared;
+use partitura::internal::failure::Failure;
+use partitura::internal::run::Prepared;
+use scenarios::registry::shipped;
 use scenarios::{Scenario, registry, run};
 use sim_engine::{Limit, Recording};
 
@@ -32,7 +33,7 @@ fn runs_of(example: &str) -> Vec<(Prepared, u64)> {
         let ready = Failure::load(registry::shipped(), &name).unwrap().ready().unwrap();
         return vec![(ready.prepared, ready.seed)];
     }
-    let scenario = Scenario::load(&name).unwrap();
+    let scenario = shipped().load(&name).unwrap();
     systems(&scenario).into_iter().map(|prepared| (prepared, scenario.seed())).collect()
 }
 

@@ -2,7 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
-use partitura::failure::Failure;
+use partitura::internal::failure::Failure;
 use serde_json::{Value, json};
 
 use crate::support::folder::{Folder, assert_result};

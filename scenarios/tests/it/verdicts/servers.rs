@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
+use scenarios::registry::shipped;
 use serde_json::{Value, json};
 use sim_engine::{Duration, Unit};
 
@@ -26,7 +27,7 @@ fn folder(scenario: &Value) -> Folder {
 /// The settings of a file after it was read.
 fn settings(protocol: &str, config: &Value) -> Value {
     let text = scenario(protocol, config, &json!([])).to_string();
-    let scenario = scenarios::Scenario::parse("s.json", &text).unwrap();
+    let scenario = shipped().parse("s.json", &text).unwrap();
     scenario.value()["systems"][0]["config"].clone()
 }
 
@@ -66,7 +67,7 @@ fn read(protocol: &str, name: &str, value: &Value) -> Option<Value> {
     let nested = |inner: Value, key: &str| json!({key: inner});
     let config = name.split('/').rev().fold(value.clone(), nested);
     let text = scenario(protocol, &config, &json!([])).to_string();
-    let scenario = scenarios::Scenario::parse("s.json", &text).ok()?;
+    let scenario = shipped().parse("s.json", &text).ok()?;
     Some(scenario.value()["systems"][0]["config"].clone())
 }
 
@@ -124,7 +125,7 @@ fn an_option_on_the_command_line_replaces_the_setting_of_the_file() {
 /// The settings of a file after `--set`.
 fn changed(protocol: &str, config: &Value, set: &str) -> Value {
     let text = scenario(protocol, config, &json!([])).to_string();
-    let scenario = scenarios::Scenario::parse("s.json", &text).unwrap().with_sets(&[set]).unwrap();
+    let scenario = shipped().parse("s.json", &text).unwrap().with_sets(&[set]).unwrap();
     scenario.value()["systems"][0]["config"].clone()
 }
 
@@ -165,7 +166,7 @@ fn a_subtitle_omits_a_setting_that_a_node_does_not_have() {
 fn a_node_can_return_to_the_default_priority() {
     let mut scenario = scenario("redis-replication", &json!({"replica-priority": 0}), &json!([]));
     scenario["nodes"][0]["role"]["server"] = json!({"replica_priority": 100});
-    let read = scenarios::Scenario::parse("s.json", &scenario.to_string()).unwrap();
+    let read = shipped().parse("s.json", &scenario.to_string()).unwrap();
     let role = &read.value()["nodes"][0]["role"]["server"];
     assert_eq!(*role, json!({"config": {"replica_priority": 100}}));
 }

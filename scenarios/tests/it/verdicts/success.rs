@@ -1,12 +1,13 @@
 //! After a recovery, operations succeed, unless the run itself shows why they cannot.
 
 use scenarios::Scenario;
+use scenarios::registry::shipped;
 use serde_json::{Value, json};
 
 use crate::support::folder::{Folder, assert_result};
 
 fn folder_with(name: &str, change: impl FnOnce(&mut Value)) -> Folder {
-    let mut file = Scenario::load(name).expect("it is in the catalog").value().clone();
+    let mut file = shipped().load(name).expect("it is in the catalog").value().clone();
     file.as_object_mut().expect("a file is an object").remove("variants");
     change(&mut file);
     let folder = Folder::new("verdicts-success");

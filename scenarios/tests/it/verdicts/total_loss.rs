@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
+use scenarios::registry::shipped;
 use scenarios::{Scenario, prepare, run};
 use serde_json::{Value, json};
 use sim_engine::{Duration, Instant, InvariantResult, Recording, Status};
@@ -31,7 +32,7 @@ fn durability(protocol: &str) -> Option<&'static str> {
 /// The template of a protocol, whose clients write, and then nothing more.
 fn template(protocol: &str) -> Value {
     let path = format!("{}/templates/{protocol}.json", env!("CARGO_MANIFEST_DIR"));
-    let mut file = Scenario::load(&path).unwrap().value().clone();
+    let mut file = shipped().load(&path).unwrap().value().clone();
     let end = file["duration"].clone();
     for workload in file.get_mut("workload").and_then(Value::as_array_mut).into_iter().flatten() {
         workload["until"] = end.clone();
@@ -51,7 +52,7 @@ fn followed_by(mut file: Value, actions: &[Value]) -> Value {
 }
 
 fn result(file: &Value, invariant: &str) -> InvariantResult {
-    let scenario = Scenario::parse("loss.json", &file.to_string()).unwrap();
+    let scenario = shipped().parse("loss.json", &file.to_string()).unwrap();
     let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
     let results = run(&prepared, scenario.seed(), Recording::Nothing).outcome.invariants;
     results.into_iter().find(|result| result.name == invariant).unwrap()

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 
+use scenarios::registry::shipped;
 use scenarios::{Scenario, randomized, run};
 use serde::Deserialize;
 use serde_json::Value;
@@ -28,7 +29,7 @@ impl Weakened {
     fn scenario(&self) -> Scenario {
         let folder = Folder::new("template");
         folder.run(&format!("new {} --chaos --out f.json", self.template));
-        let scenario = Scenario::load(folder.0.join("f.json").to_str().unwrap());
+        let scenario = shipped().load(folder.0.join("f.json").to_str().unwrap());
         scenario.unwrap().with_sets(&self.sets).unwrap()
     }
 }

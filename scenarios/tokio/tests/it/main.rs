@@ -4,6 +4,7 @@
 
 mod chance;
 mod disk_errors;
+mod documented_api;
 mod escapes;
 mod files;
 mod harness;

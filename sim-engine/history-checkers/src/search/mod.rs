@@ -14,8 +14,6 @@
 //! Hidden operations make each step slower, so they are considered only if the search takes long
 //! and the responses do not determine the verdict ([`decide`]). The hidden choice is tried first:
 //! an unread configuration skips choices that it covers.
-//!
-//! Long because the search is one loop over one state.
 
 mod choices;
 mod clusters;

@@ -261,10 +261,3 @@ fn convert_effect<E: Embedding>(e: &E, effect: Effect<E::Embedded>) -> Effect<E:
         Effect::Halt => Effect::Halt,
     }
 }
-
-#[doc(hidden)]
-#[deprecated = "renamed to `PerEmbedded`"]
-pub type PerGuest<P> = PerEmbedded<P>;
-#[doc(hidden)]
-#[deprecated = "renamed to `EmbeddedContext`"]
-pub type Surroundings<'a, G> = EmbeddedContext<'a, G>;

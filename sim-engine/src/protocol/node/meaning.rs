@@ -2,13 +2,7 @@
 //!
 //! Marks of figures and measurements come from these meanings, not from words. A text counts in
 //! three ways only: the nodes or the invariant that it names, its width, and whether it equals
-//! another one. `sim-engine/tests/it/prose.rs` lists the functions that may read a text, and
-//! `scenarios/tests/it/figures/meanings.rs` rewords runs.
-//!
-//! The meanings of a trace, and what measurements need whatever was recorded (`RunNotes`), are
-//! stored in its node list, the only part of it with private fields.
-//!
-//! Long because it is one enum, with the documentation of each meaning.
+//! another one. `scenarios/tests/it/figures/meanings.rs` checks this by rewording runs.
 
 use super::view::{Caption, Row};
 use crate::id::{EventId, NodeId};

@@ -51,7 +51,6 @@ pub(crate) struct RunNotes {
 }
 
 /// How hard the faults of a run were.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Turmoil {

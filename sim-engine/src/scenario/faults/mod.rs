@@ -140,22 +140,3 @@ draw::chaos_kinds! {
     /// 1 to 30 % of all messages are lost, 5 to 50 or more in a row.
     "burst-loss" BurstLoss: Share(BurstLoss::draw),
 }
-
-#[doc(hidden)]
-#[deprecated = "renamed to `Clear`"]
-pub type Calm = Clear;
-#[doc(hidden)]
-#[deprecated = "renamed to `DelayFault`"]
-pub type Delaying<S> = DelayFault<S>;
-#[doc(hidden)]
-#[deprecated = "renamed to `DiskCondition`"]
-pub type DiskTrouble = DiskCondition;
-#[doc(hidden)]
-#[deprecated = "renamed to `HostCondition`"]
-pub type HostTrouble = HostCondition;
-#[doc(hidden)]
-#[deprecated = "renamed to `HealLinks`"]
-pub type Mend<S> = HealLinks<S>;
-#[doc(hidden)]
-#[deprecated = "renamed to `CRASH_STEPS`"]
-pub use crash::CRASH_STEPS as OCCASIONS;

@@ -82,7 +82,3 @@ pub fn play<P: Scripted>(text: &str) -> Result<String, String> {
     }
     Ok(output)
 }
-
-#[doc(hidden)]
-#[deprecated = "renamed to `ScriptedNodes`"]
-pub type ScriptedCast<N> = ScriptedNodes<N>;

@@ -1,5 +1,4 @@
-//! A node that executes the commands of the test. Long because it supports the commands of all
-//! tests.
+//! A node that executes the commands of the test.
 
 mod notebook;
 

@@ -23,7 +23,6 @@ mod monitoring;
 mod odown;
 mod opinions;
 mod selection;
-mod self_reported;
 mod served;
 mod silence;
 
@@ -34,8 +33,6 @@ pub use configuration::{ConfigEpochOrder, PatientConversion, PromotedBeforeAnnou
 pub use election::{LeaderHasMajority, OneLeaderPerEpoch, OneVotePerEpoch};
 pub use failover::{FailoverInterval, ParallelSyncs};
 pub use opinions::TiltDecidesNothing;
-#[expect(deprecated, reason = "a released name")]
-pub use self_reported::{OdownNeedsQuorum, ReplicaSelection};
 
 use sim_engine::{Duration, EventId, Instant, Invariant, InvariantInfo, Look, Reads};
 

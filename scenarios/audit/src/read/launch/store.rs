@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf, absolute};
 
 use partitura::Problem;
-use partitura::document::read_lossy;
+use partitura::internal::document::read_lossy;
 
 use super::snippet::Snippet;
 use crate::read::files::Input;

@@ -210,7 +210,6 @@ impl Expectation {
     }
 
     /// The fields of the file that a run with drawn settings or workloads does not check.
-    #[doc(hidden)]
     pub fn dropped(&self) -> &[&'static str] {
         &self.dropped
     }
@@ -341,7 +340,6 @@ impl Expectation {
     }
 
     /// The limits that the protocol declares.
-    #[doc(hidden)]
     pub fn limits(&self) -> &[Limit] {
         &self.limits
     }

@@ -42,7 +42,6 @@ impl Deployment {
 
 impl Scenario {
     /// The run of `expect.survives` in which `system` loses the server or the place `lost`.
-    #[doc(hidden)]
     pub fn after_loss(&self, system: &str, lost: &str, seed: u64) -> Result<Self, Problem> {
         let prepared = prepare(self, system, None)?;
         let Some(survival) = &prepared.survival else {

@@ -34,7 +34,6 @@ impl SearchStart {
 impl Prepared {
     /// The scenario that a seed of `chaos.search` draws. `None` if it runs the file as it is, as
     /// it also does if the file has no room for another step.
-    #[doc(hidden)]
     pub fn searched(&self, seed: u64) -> Option<Randomized> {
         let SearchStart { scenario, mutant, is_wide } = self.search.as_deref()?;
         let is_aimed = !is_wide || seed % AIMED_PERIOD == AIMED_PERIOD - 1;
@@ -50,7 +49,6 @@ impl Prepared {
 
 impl Scenario {
     /// The change that `--search` stands for.
-    #[doc(hidden)]
     pub fn search_change(&self, level: &str) -> Result<String, Problem> {
         self.check_random_faults("--search")?;
         Ok(format!("chaos.search={level}"))

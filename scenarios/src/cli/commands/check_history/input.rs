@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use partitura::document::{Lossy, Problem, STDIN, read_lossy, suggest};
+use partitura::internal::document::{Lossy, Problem, STDIN, read_lossy, suggest};
 
 use super::CheckHistoryArguments;
 use crate::client_history::{

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use history_checkers::{Check, ClientHistory, Completion, Consistency, Isolation, Model, Verdict};
-use partitura::document::{Problem, suggest};
+use partitura::internal::document::{Problem, suggest};
 use reports::history::{HistoryReport, IsolationReport, Remarks};
 use reports::program::PROGRAM;
 

@@ -10,7 +10,7 @@ use std::sync::mpsc;
 
 use clap::Args;
 use history_checkers::{Consistency, Verdict};
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET};
 use crate::cli::args::Format;

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use history_checkers::Verdict;
-use partitura::document::{Problem, suggest, was_read};
+use partitura::internal::document::{Problem, suggest, was_read};
 use reports::history::{HistoryReport, IsolationReport, Remarks};
 
 use super::CheckHistoryArguments;

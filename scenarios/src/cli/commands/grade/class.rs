@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 use reports::sweep::Judgment;
 
 use super::solution::{self, CHANGED, Grade};

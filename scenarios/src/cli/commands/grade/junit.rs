@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, TestSuite};
 use reports::sweep::Judgment;
 

@@ -11,7 +11,7 @@ mod solution;
 use std::path::PathBuf;
 
 use clap::{Args, value_parser};
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 
 use crate::cli::answer::{Answer, UNDECIDED};
 use crate::cli::args::ranges::SeedRange;

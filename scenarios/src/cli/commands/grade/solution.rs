@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::path::Path;
 
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 use reports::program::PROGRAM;
 use reports::sweep::{Judgment, LetThrough, SweepSummary};
 use serde_json::json;

@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::PossibleValuesParser;
 use clap::value_parser;
-use partitura::document::{Problem, compact};
-use partitura::file::EXTERNAL;
-use partitura::run::prepare;
-use partitura::sweep::Workers;
+use partitura::internal::document::{Problem, compact};
+use partitura::internal::file::EXTERNAL;
+use partitura::internal::run::prepare;
+use partitura::internal::sweep::Workers;
 use reports::program::PROGRAM;
 use sim_engine::{Duration, PerMillion};
 
@@ -23,7 +23,7 @@ use crate::cli::written::exports::exports;
 use crate::cli::written::folder;
 use crate::cli::{command, files, input, interrupt};
 use crate::external::{Clock, SERVICES, Topology, Workload};
-use crate::scenario::Scenario;
+use crate::registry::shipped;
 use values::{CLIENTS_MAX, Clients, Distribution, time};
 
 /// The kinds of random faults that affect any program.
@@ -126,7 +126,7 @@ pub(crate) fn answer(arguments: &NodeArguments) -> Result<Answer, Problem> {
 
     // The file does not exist yet, so that a position in it would not help.
     let unplaced = |problem: Problem| Problem::new(problem.what).hint(problem.hint);
-    let plain = Scenario::parse("scenario.json", &compact(&arguments.scenario()));
+    let plain = shipped().parse("scenario.json", &compact(&arguments.scenario()));
     let plain = plain.map_err(unplaced)?;
     if arguments.run.search.is_given() && plain.file.chaos.is_none() {
         return Err(Problem::new("`--search` needs random faults").hint("add `--chaos`".to_owned()));
@@ -136,7 +136,7 @@ pub(crate) fn answer(arguments: &NodeArguments) -> Result<Answer, Problem> {
     let file = arguments.save.clone().unwrap_or_else(|| free_file(&arguments.name(), &text));
     let origin = file.display().to_string();
     // The saved file must repeat the run, also one that draws its settings.
-    let scenario = Scenario::parse(&origin, &text).map_err(unplaced)?;
+    let scenario = shipped().parse(&origin, &text).map_err(unplaced)?;
     prepare(&scenario, EXTERNAL, None).map_err(unplaced)?;
     exports(&arguments.run.exports, arguments.run.format)?;
     let is_saved = arguments.save.is_some() || !arguments.run.no_files;

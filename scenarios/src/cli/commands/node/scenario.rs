@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use partitura::file::EXTERNAL;
+use partitura::internal::file::EXTERNAL;
 use serde_json::{Value, json};
 use sim_engine::Duration;
 

@@ -1,6 +1,6 @@
 //! The end of stage 3: drafts the exports, and collects what the last two stages need.
 
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 use reports::comparison::Compared;
 
 use super::editable;

@@ -1,7 +1,7 @@
 //! `--edit-figure`: a copy of the scenario whose field `figure` states what the program has chosen.
 
-use partitura::document::{Problem, compact, plain_json};
-use partitura::run::without;
+use partitura::internal::document::{Problem, compact, plain_json};
+use partitura::internal::run::without;
 use reports::Report;
 use reports::figure::{Block, BlockCaption};
 use reports::program::{PROGRAM, quoted};

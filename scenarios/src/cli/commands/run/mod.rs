@@ -24,7 +24,8 @@ pub(in crate::cli) mod simulate;
 pub(super) mod tell;
 pub(super) mod write;
 
-use partitura::document::Problem;
+use partitura::Scenario;
+use partitura::internal::document::Problem;
 use reports::program::PROGRAM;
 use reports::{Report, Story};
 
@@ -33,7 +34,6 @@ use crate::cli::args::RunArguments;
 use crate::cli::contents::systems::{self, Wanted};
 use crate::cli::written::exports::exports;
 use crate::cli::{browser, input, premise};
-use crate::scenario::Scenario;
 use draft::Told;
 use read::Request;
 
@@ -133,7 +133,7 @@ fn answer_without_files(reports: &[Report], problem: Problem) -> Result<Answer, 
 /// Suggests a command if the name of an unknown scenario resembles one.
 fn suggest_command(word: &str, problem: Problem) -> Problem {
     let commands = crate::cli::commands();
-    match partitura::document::nearest(word, commands.iter().map(String::as_str)) {
+    match partitura::internal::document::nearest(word, commands.iter().map(String::as_str)) {
         Some(command) if problem.origin.is_none() => {
             problem.hint(Some(format!("did you mean the command `{command}`?")))
         }

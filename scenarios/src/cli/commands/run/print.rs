@@ -3,7 +3,8 @@
 use std::fmt::Write;
 use std::path::Path;
 
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
+use partitura::internal::run::Randomized;
 use reports::comparison::{Compared, Comparison};
 use reports::lang::translate;
 use reports::program::as_called;
@@ -21,7 +22,6 @@ use crate::cli::written::{charts, comparison};
 use crate::cli::{input, output};
 #[cfg(unix)]
 use crate::external::results as program_results;
-use crate::scenario::Randomized;
 
 /// Returns the exit code of the worst result.
 pub(super) fn exit_code(reports: &[Report]) -> u8 {
@@ -98,12 +98,13 @@ pub(super) fn notes(request: &Request<'_>, runs: &Runs, is_too_long: bool) -> St
     if is_too_long {
         notes += comparison::TOO_LONG;
     }
-    if !arguments.randomize && partitura::check::is_path(scenario.argument()) && has_texts {
+    if !arguments.randomize && partitura::internal::check::is_path(scenario.argument()) && has_texts
+    {
         notes.extend(runs.reports.iter().map(|report| captions::left_out(scenario, report)));
     }
     let shows_story =
         is_in_words(arguments) || request.folder.is_some() || !arguments.exports.is_empty();
-    if shows_story && partitura::check::is_path(scenario.argument()) {
+    if shows_story && partitura::internal::check::is_path(scenario.argument()) {
         for report in &runs.reports {
             notes += &crate::cli::notes::figure_edits::warnings(scenario, report);
         }
@@ -168,6 +169,6 @@ fn is_in_words(arguments: &RunArguments) -> bool {
 }
 
 #[cfg(not(unix))]
-fn program_results(_: &partitura::run::Prepared) -> String {
+fn program_results(_: &partitura::internal::run::Prepared) -> String {
     String::new()
 }

@@ -2,14 +2,14 @@
 
 use std::path::PathBuf;
 
-use partitura::document::Problem;
-use partitura::run::prepare;
+use partitura::Scenario;
+use partitura::internal::document::Problem;
+use partitura::internal::run::{Randomized, prepare, randomized};
 
 use crate::cli::args::RunArguments;
 use crate::cli::command;
 use crate::cli::written::exports::Kind;
 use crate::cli::written::folder;
-use crate::scenario::{Randomized, Scenario, randomized};
 
 /// What to run, and where the results go.
 pub(super) struct Request<'a> {
@@ -72,7 +72,7 @@ fn prepared(
         }
         let prepared = prepare(scenario, system, mutant)?;
         if let Some(searched) = prepared.searched(seed) {
-            return Ok(Randomized::of(searched));
+            return Ok(searched);
         }
         Ok(Randomized { scenario: scenario.clone(), prepared, changes: Vec::new() })
     };

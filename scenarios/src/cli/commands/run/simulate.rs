@@ -1,7 +1,8 @@
 //! Stage 2: records a run of each system, and for a poster a second one that differs by one change.
 
-use partitura::document::Problem;
-use partitura::run::{Prepared, abridged, prepare, recorded};
+use partitura::Scenario;
+use partitura::internal::document::Problem;
+use partitura::internal::run::{Prepared, Randomized, abridged, prepare, recorded};
 use reports::{Change, Contrast, Report};
 use serde_json::Value;
 
@@ -10,7 +11,6 @@ use crate::cli::args::{Detail, Preset, RunArguments};
 use crate::cli::notes::advice;
 use crate::cli::written::{exports, player_engine};
 use crate::cli::{panic, progress, proved_waits};
-use crate::scenario::{Randomized, Scenario};
 
 pub(super) fn run_systems(request: &Request<'_>) -> Result<Vec<Report>, Problem> {
     advice::before_run_of(request.systems.iter().map(node_count).max().unwrap_or(0));
@@ -27,7 +27,9 @@ pub(super) fn run_systems(request: &Request<'_>) -> Result<Vec<Report>, Problem>
 fn node_count(system: &Randomized) -> usize {
     let file = &system.scenario.file;
     let index = file.systems.iter().position(|own| own.name == system.prepared.system);
-    index.and_then(|index| partitura::check::nodes_of(file, index).ok()).map_or(0, |all| all.len())
+    index
+        .and_then(|index| partitura::internal::check::nodes_of(file, index).ok())
+        .map_or(0, |all| all.len())
 }
 
 /// Runs one system.

@@ -2,7 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use partitura::document::Problem;
+use partitura::Scenario;
+use partitura::internal::document::Problem;
+use partitura::internal::run::Randomized;
 use reports::Report;
 use reports::charts::Declared;
 use reports::comparison::Compared;
@@ -19,7 +21,7 @@ use crate::cli::written::player_engine::Location;
 use crate::cli::written::{charts, comparison, player_engine, steps};
 use crate::cli::{output, premise};
 use crate::compare::compared;
-use crate::scenario::{Randomized, Scenario};
+use crate::registry::shipped;
 
 pub(super) struct Runs {
     pub(super) reports: Vec<Report>,
@@ -65,7 +67,7 @@ pub(super) fn describe_runs(
 fn teaches(scenario: &Scenario) -> bool {
     let base = scenario.variant.as_ref().and(scenario.argument().rsplit_once('@'));
     scenario.file.has_figure()
-        || base.is_some_and(|(base, _)| Scenario::load(base).is_ok_and(|it| it.file.has_figure()))
+        || base.is_some_and(|(base, _)| shipped().load(base).is_ok_and(|it| it.file.has_figure()))
 }
 
 /// Adds the paths of the files to each report: its outcome lists them.

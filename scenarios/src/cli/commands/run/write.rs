@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use partitura::document::Problem;
+use partitura::internal::document::Problem;
 use reports::figure::Preset;
 use reports::formats::Rendered;
 use reports::{Report, Story, player};
