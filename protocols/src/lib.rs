@@ -12,7 +12,6 @@ extern crate self as protocols;
 pub mod atomic_commit;
 pub mod chord;
 mod command_text;
-mod compat;
 pub mod compiled;
 pub mod consul;
 pub mod dynamo;

@@ -7,8 +7,9 @@
 
 pub mod charts;
 pub mod comparison;
-pub mod compat;
 pub mod figure;
+pub mod figure_options;
+pub mod findings;
 mod first_difference;
 pub mod formats;
 pub mod history;
@@ -21,7 +22,6 @@ pub mod proof;
 mod report;
 #[cfg(test)]
 mod sample;
-mod script;
 pub mod sort;
 mod story;
 mod svg;

@@ -1,14 +1,14 @@
 //! A finished run with its descriptions: the input of every format.
 
-use sim_engine::verdict::{self, Finding, Subject, Weight};
+use crate::findings::{self, Finding, Subject, Weight};
 use sim_engine::{
     Ending, EventId, EventKind, InvariantInfo, Meaning, Outcome, Topology, Trace, TraceEvent,
     ViolationRecord,
 };
 
+use crate::figure_options::{FigureOptions, Script};
 use crate::lang::{self, Language};
 use crate::preset::{Detail, Preset};
-use crate::script::Script;
 
 /// A finished run of one system.
 #[derive(Clone, Debug)]
@@ -39,8 +39,10 @@ pub struct Report {
     pub refusals: &'static [&'static str],
     /// The rooms of the nodes, if the scenario has a topology.
     pub topology: Option<Topology>,
-    /// Each way in which the run differs from the scenario's expectation, as a sentence.
-    pub unmet: Vec<String>,
+    /// Each way in which the run is not as it should be, including those that the scenario accepts.
+    pub findings: Vec<Finding>,
+    /// What the scenario says about the figure.
+    pub figure: FigureOptions,
     /// The invariant whose violation is explained; the first violated one if `None`.
     pub subject: Option<String>,
     /// The written files, relative to the current directory.
@@ -90,18 +92,23 @@ pub struct Change {
 impl Report {
     /// True if the run meets the scenario's expectation.
     pub fn is_met(&self) -> bool {
-        self.unmet.is_empty()
+        findings::is_met(&self.findings)
+    }
+
+    /// Each way in which the run differs from the scenario's expectation, as a sentence.
+    pub fn unmet(&self) -> Vec<String> {
+        findings::unmet(&self.findings)
     }
 
     /// True if a limit, or a check that ended without a verdict, is all that keeps the run from
     /// being as expected.
     pub fn is_undecided(&self) -> bool {
-        verdict::is_undecided(&self.findings())
+        findings::is_undecided(&self.findings)
     }
 
     /// The finding on the violation of an invariant.
-    pub(crate) fn finding_on(&self, invariant: &str) -> Option<Finding> {
-        let mut findings = self.findings().into_iter();
+    pub(crate) fn finding_on(&self, invariant: &str) -> Option<&Finding> {
+        let mut findings = self.findings.iter();
         findings.find(|finding| finding.subject == Subject::Violation && finding.name == invariant)
     }
 
@@ -131,8 +138,8 @@ impl Report {
     }
 
     /// `None` also for a report about one invariant, such as that of a failure file.
-    pub(crate) fn script(&self) -> Option<Script<'_>> {
-        Script::of(&self.trace).filter(|_| self.subject.is_none())
+    pub(crate) fn script(&self) -> Option<&Script> {
+        self.figure.script.as_ref().filter(|_| self.subject.is_none())
     }
 
     /// True for a script without a lesson. Its title names an incident, whatever the result is.
@@ -284,13 +291,14 @@ pub fn violation_sentence(invariant: &str, violation: &ViolationRecord) -> Strin
 mod tests {
     use sim_engine::{EventId, ViolationRecord};
 
-    use super::{Report, violation_sentence};
+    use super::{Finding, Report, Subject, Weight, violation_sentence};
     use crate::sample;
     use crate::sample::ms;
 
     fn make_unexpected(report: &mut Report, index: usize) {
         let result = &report.outcome.invariants[index];
-        report.unmet.push(violation_sentence(result.name, result.violation.as_ref().unwrap()));
+        let why = violation_sentence(result.name, result.violation.as_ref().unwrap());
+        report.findings.push(Finding::new(Subject::Violation, result.name, Weight::Fails, why));
     }
 
     #[test]
@@ -300,8 +308,14 @@ mod tests {
             let at = ms(event);
             let why = why.to_owned();
             let witness = vec![];
-            report.outcome.invariants[index].violation =
-                Some(ViolationRecord { at, event: EventId(event), why, witness, exemption: None });
+            report.outcome.invariants[index].violation = Some(ViolationRecord {
+                at,
+                event: EventId(event),
+                why,
+                witness,
+                exemption: None,
+                limit: None,
+            });
         };
         violate(0, 20, "n3 and n1 both became leader in term 2");
         violate(1, 10, "n2 differs");
@@ -329,7 +343,7 @@ mod tests {
         let mut report = sample::split_brain();
         report.changes = vec!["nodes=7".to_owned()];
         assert_eq!(report.headline(), report.title, "the run is as expected");
-        report.unmet = vec!["no node emitted `stepped-down`".to_owned()];
+        report.findings = vec![sample::deviation("no node emitted `stepped-down`")];
         assert_eq!(report.headline(), "split-brain with nodes=7");
         report.changes.clear();
         assert_eq!(report.headline(), "split-brain with seed 42");

@@ -8,6 +8,8 @@ use sim_engine::{
     TraceEvent, ViolationRecord,
 };
 
+use crate::figure_options::FigureOptions;
+use crate::findings::{Finding, Subject, Weight};
 use crate::report::Report;
 
 /// Builds a trace event by event.
@@ -228,7 +230,7 @@ impl Script {
         let lexicon = Lexicon { epoch: "term", epoch_sign: "T", cells: "Logs" };
         let mut events = self.events;
         events.sort_by_key(|event| (event.at, event.id));
-        let mut trace = Trace { node_list: self.node_list, lexicon, end, events, forgotten: 0 };
+        let mut trace = Trace::new(self.node_list, lexicon, end, events);
         for (id, meaning) in self.meanings {
             let index = trace.events.iter().position(|event| event.id == id).unwrap();
             trace.declare(index, vec![meaning]);
@@ -270,15 +272,24 @@ fn outcome(trace: &Trace) -> Outcome {
         violation,
         suspended: None,
         is_undecided: false,
+        overtime: None,
     };
     let violation = |event: &TraceEvent| {
         let EventKind::Violated { why, witness, .. } = &event.what else { return None };
         let why = why.clone();
         let witness = witness.clone();
-        Some(ViolationRecord { at: event.at, event: event.id, why, witness, exemption: None })
+        Some(ViolationRecord {
+            at: event.at,
+            event: event.id,
+            why,
+            witness,
+            exemption: None,
+            limit: None,
+        })
     };
     let violated = trace.events.iter().find_map(violation);
     Outcome {
+        inconclusive: None,
         seed: 42,
         digest: Digest(0x5f1c_0000_1234_abcd),
         events: 1834,
@@ -332,7 +343,8 @@ pub(crate) fn report(title: &str, trace: Trace) -> Report {
         ],
         refusals: &[],
         topology: None,
-        unmet: vec![],
+        findings: vec![],
+        figure: FigureOptions::default(),
         subject: None,
         files: vec!["partitura-out/split-brain-42/sample/figure.svg".to_owned()],
         preset: crate::preset::Preset::Figure,
@@ -475,4 +487,9 @@ fn after_heal(s: &mut Script) {
         let ack = s.send(ms(at), (to, "n3"), ("AppendReply", "ack", 2), Some(got));
         s.deliver(ms(back), ack);
     }
+}
+
+/// A finding that fails a run.
+pub(crate) fn deviation(why: &str) -> Finding {
+    Finding::new(Subject::Deviation, "expect", Weight::Fails, why.to_owned())
 }

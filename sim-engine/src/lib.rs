@@ -34,7 +34,6 @@
 //!
 //! The engine contains no protocol, performs no I/O and starts no thread.
 
-mod compat;
 mod conditions;
 mod engine;
 mod fixed_point;
@@ -49,7 +48,6 @@ mod time;
 mod trace;
 #[doc(hidden)]
 pub mod vec_map;
-pub mod verdict;
 
 pub use conditions::{Delay, DiskSpec, Link};
 pub use engine::Simulation;
@@ -70,7 +68,7 @@ pub use protocol::node::{
 };
 pub use protocol::node::{
     Epilogue, EpilogueNotes, HoldUntil, Interception, Interference, Occasion, OccasionKind,
-    Question, RunOptions, StepOptions,
+    Question,
 };
 pub use protocol::{
     EdgeBy, Exemption, Extras, InvariantInfo, InvariantKind, Limit, MutantClass, MutantInfo,
@@ -82,14 +80,14 @@ pub use rng::{Rng, RngPurpose};
 pub use scenario::faults::{ChaosKind, Fault};
 pub use scenario::{
     Action, Chaos, Condition, Direct, KindOptions, Occurrence, PlannedOperation, Rate, Release,
-    Repeat, Selector, Spec, Step, Trigger, faults, nodes_named,
+    Repeat, RunOptions, Selector, Spec, Step, TimerLimit, Trigger, faults, nodes_named,
 };
 pub use testing::{NodeHarness, script};
 pub use time::{Duration, Instant};
 pub use trace::{
     CauseEdge, CauseGraph, Chain, CrashCause, Digest, DigestHasher, DropCause, EventKind,
-    FaultCount, FaultView, How, InvariantResult, Link as ChainLink, Measurements, MessageCounts,
-    NodePart, Outcome, Recording, SelectorMatch, Status, Stopped, Trace, TraceEvent, Turmoil,
-    ViolationRecord,
+    FaultCount, FaultView, How, Inconclusive, InvariantResult, Link as ChainLink, Measurements,
+    MessageCounts, NodePart, Outcome, Recording, SelectorMatch, Status, Stopped, Trace, TraceEvent,
+    Turmoil, ViolationRecord,
 };
 pub use vec_map::VecMap;

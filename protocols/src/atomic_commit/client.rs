@@ -2,7 +2,7 @@
 
 use sim_engine::{Ending, Event, Key, NodeId, Operation, Reply};
 
-use super::config::LATE_NOTICE;
+use super::config::RestartNotice;
 use super::directory::Directory;
 use super::message::{Message, TxnResult};
 use super::mutants::KEEPS_INCARNATION;
@@ -101,7 +101,9 @@ impl Contacts {
         }
 
         match self.coordinator {
-            Some(_) if cx.node_list().has_added_value(LATE_NOTICE) => self.incarnation_known,
+            Some(_) if cx.config().restart_notice == RestartNotice::ByReply => {
+                self.incarnation_known
+            }
             Some(coordinator) => cx.node_list().incarnation(coordinator),
             None => 0,
         }

@@ -76,24 +76,22 @@ pub enum LockPhase {
     PreCommit,
 }
 
-/// With this setting, a client only learns of a coordinator's restart from a reply.
-pub(super) const LATE_NOTICE: (&str, &str) = ("restart_notice", "by-reply");
-
-/// Adds `LATE_NOTICE` to the schema. `Config` is released, so it has no field for it.
-fn describe_late_notice(schema: &mut schemars::Schema) {
-    let (name, value) = LATE_NOTICE;
-    let description = "With `by-reply`, a client only learns of a coordinator's restart when its \
-        next transaction is refused, as in failure files of 0.1.8 and earlier. By default, only a \
-        transaction that was first sent before the crash is refused.";
-    if let Some(properties) = schema.get_mut("properties") {
-        properties[name] = serde_json::json!({ "description": description, "enum": [value] });
-    }
+/// When a client learns that its coordinator has restarted.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "CommitRestartNotice")]
+pub enum RestartNotice {
+    /// When it connects, so only a transaction that was first sent before the crash is refused.
+    #[default]
+    OnConnect,
+    /// When its next transaction is refused, as in failure files of 0.1.8 and earlier.
+    ByReply,
 }
 
 /// The settings of a system.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema, Settings)]
 #[serde(deny_unknown_fields, default)]
-#[schemars(rename = "CommitConfig", transform = describe_late_notice)]
+#[schemars(rename = "CommitConfig")]
 pub struct Config {
     /// Two or three phases.
     #[serde(skip)]
@@ -155,6 +153,9 @@ pub struct Config {
     /// How long a transaction waits for a lock before its participant votes no.
     #[setting(default = 80ms, positive)]
     pub lock_timeout: Duration,
+    /// When a client learns that its coordinator has restarted. Default: `on-connect`.
+    #[setting(default = RestartNotice::OnConnect)]
+    pub restart_notice: RestartNotice,
     /// How long a client waits before it repeats its request.
     #[setting(default = 500ms, positive)]
     pub client_retry: Duration,

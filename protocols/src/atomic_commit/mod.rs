@@ -132,7 +132,7 @@ mod stories;
 mod view;
 
 pub use client::Contacts;
-pub use config::{Config, Heuristic, LockPhase, Phases, Presumption, Variant};
+pub use config::{Config, Heuristic, LockPhase, Phases, Presumption, RestartNotice, Variant};
 pub use coordinator::Coordinator;
 pub use coordinator::{ActiveTxn, Phase};
 pub use directory::Directory;
@@ -284,7 +284,6 @@ impl Protocol for TwoPhaseCommit {
     const AUXILIARY_ROLES: &'static [&'static str] = &["coordinator"];
     const ROLES: &'static [&'static str] = ROLES.split_at(11).0;
     const SETTINGS: &'static [Setting] = random::SETTINGS_2;
-    const ADDED_VALUES: &'static [(&'static str, &'static str)] = &[config::LATE_NOTICE];
     const STORIES: &'static [sim_engine::UsualStory] = stories::TWO_PHASES;
     const STRICT: &'static [Strict] = random::STRICT_2;
 
@@ -352,7 +351,6 @@ impl Protocol for ThreePhaseCommit {
     const AUXILIARY_ROLES: &'static [&'static str] = &["coordinator"];
     const ROLES: &'static [&'static str] = ROLES;
     const SETTINGS: &'static [Setting] = random::SETTINGS_3;
-    const ADDED_VALUES: &'static [(&'static str, &'static str)] = &[config::LATE_NOTICE];
     const STORIES: &'static [sim_engine::UsualStory] = stories::THREE_PHASES;
     const STRICT: &'static [Strict] = random::STRICT_3;
 

@@ -21,8 +21,6 @@ pub struct QuorumConfig {
     pub read_quorum: Option<u64>,
     /// When a read returns. Default: `plain`.
     #[setting(fixed = "changes what the store guarantees")]
-    #[serde(deserialize_with = "read_mode")]
-    #[schemars(with = "WrittenReads")]
     pub reads: Reads,
     /// How a write gets its version. Default: `read`.
     #[setting(fixed = "changes what the store guarantees")]
@@ -69,37 +67,9 @@ pub enum Reads {
     /// After it has written the highest version back to W replicas. This is the atomic register of
     /// Attiya, Bar-Noy and Dolev.
     WriteBack,
-}
-
-/// The read mode of Cassandra. `Reads` is released, so it calls this mode `WriteBack`.
-pub(super) const BLOCKING_REPAIR: (&str, &str) = ("reads", "blocking-repair");
-
-/// When a read returns.
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-#[schemars(rename = "QuorumReads")]
-enum WrittenReads {
-    /// At once: it returns the highest version of R replies. Two reads can return a concurrent
-    /// write in the wrong order.
-    #[default]
-    Plain,
-    /// As soon as W replicas have replied with the highest version. If a write has reached fewer
-    /// replicas, the read does not end.
-    Confirmed,
-    /// After it has written the highest version back to W replicas. This is the atomic register of
-    /// Attiya, Bar-Noy and Dolev.
-    WriteBack,
     /// After it has repaired those of its R replies that were outdated, as in Cassandra. With
     /// R = 1, a read never repairs anything.
     BlockingRepair,
-}
-
-fn read_mode<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Reads, D::Error> {
-    Ok(match WrittenReads::deserialize(deserializer)? {
-        WrittenReads::Plain => Reads::Plain,
-        WrittenReads::Confirmed => Reads::Confirmed,
-        WrittenReads::WriteBack | WrittenReads::BlockingRepair => Reads::WriteBack,
-    })
 }
 
 /// How a write gets its version.

@@ -2,7 +2,7 @@
 
 use sim_engine::{Detail, Ending, Event, NodeId, Operation, Reply, Row, Tone, Wait, WaitKind};
 
-use super::config::{BLOCKING_REPAIR, Quorums, Reads, Versions};
+use super::config::{Quorums, Reads, Versions};
 use super::facts::Fact;
 use super::message::Message;
 use super::mutants;
@@ -318,14 +318,16 @@ impl Coordinator {
                 }
                 return Next::Wait;
             }
-            Reads::WriteBack if cx.mutant(mutants::NO_WRITE_BACK) => {}
+            Reads::WriteBack | Reads::BlockingRepair if cx.mutant(mutants::NO_WRITE_BACK) => {}
             // The reader makes the copies itself, unless the register was never written.
-            Reads::WriteBack if copies < needed && register.record.value.is_some() => {
+            Reads::WriteBack | Reads::BlockingRepair
+                if copies < needed && register.record.value.is_some() =>
+            {
                 out.emit(Fact::WriteBackBegan { register, copies, replies });
                 self.write_back(cx, register);
                 return Next::Send;
             }
-            Reads::Plain | Reads::Confirmed | Reads::WriteBack => {}
+            Reads::Plain | Reads::Confirmed | Reads::WriteBack | Reads::BlockingRepair => {}
         }
 
         let version = register.record.version;
@@ -342,7 +344,7 @@ impl Coordinator {
     /// Returns the number of replicas that must have a value before a read may return it.
     fn copies_for_read(&self, cx: &Cx<'_, Replica>) -> u64 {
         let Quorums { read, write, .. } = self.quorums;
-        if cx.node_list().has_added_value(BLOCKING_REPAIR) { read } else { write }
+        if cx.config().reads == Reads::BlockingRepair { read } else { write }
     }
 
     /// Begins the second phase of a read: writes the chosen register with its version unchanged.
@@ -355,7 +357,7 @@ impl Coordinator {
         let read = self.round.clone();
         self.enter(cx, Phase::Write(register));
 
-        if cx.node_list().has_added_value(BLOCKING_REPAIR) {
+        if cx.config().reads == Reads::BlockingRepair {
             self.repairs_only = Some(read.replies().iter().map(|(replica, _)| *replica).collect());
         }
 

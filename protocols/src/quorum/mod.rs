@@ -89,7 +89,6 @@ impl Protocol for Quorum {
     const TIMERS: &'static [&'static str] = ClientTimer::NAMES;
     const ROLES: &'static [&'static str] = &["replica", "client"];
     const SETTINGS: &'static [Setting] = QuorumConfig::SETTINGS;
-    const ADDED_VALUES: &'static [(&'static str, &'static str)] = &[config::BLOCKING_REPAIR];
     const STORIES: &'static [sim_engine::UsualStory] = stories::ALL;
     const STRICT: &'static [Strict] = &[Strict::under(sim_engine::SURVIVED).with_fields(&[
         ("config.reads", "write-back"),

@@ -2,9 +2,8 @@
 
 use std::fmt;
 
-use schemars::{JsonSchema, Schema};
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
-use serde_json::{Value, json};
 
 use crate::command_text::{self, TextOrObject};
 
@@ -12,7 +11,7 @@ use crate::command_text::{self, TextOrObject};
 /// accepts them, except `snapshot` and `force-new-cluster`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(remote = "Self", rename_all = "kebab-case", deny_unknown_fields)]
-#[schemars(rename = "RaftCommand", transform = add_force_new_cluster)]
+#[schemars(rename = "RaftCommand")]
 pub enum Admin {
     /// Transfer leadership (dissertation 3.10).
     Transfer {
@@ -64,16 +63,9 @@ pub enum Admin {
     Leave {},
     /// Take a snapshot and compact the log.
     Snapshot {},
-}
-
-/// Adds the command that exists only as a text.
-fn add_force_new_cluster(schema: &mut Schema) {
-    let about = "Restart this etcd server as the only member of its cluster. It keeps only the \
-                 entries that it knows as committed, so acknowledged writes can be lost.";
-    if let Some(commands) = schema.get_mut("oneOf").and_then(Value::as_array_mut) {
-        let command = json!({"description": about, "type": "string", "const": "force-new-cluster"});
-        commands.push(command);
-    }
+    /// Restart this etcd server as the only member of its cluster. It keeps only the entries that it
+    /// knows as committed, so acknowledged writes can be lost.
+    ForceNewCluster,
 }
 
 /// Reads the name of a command with its fields, or a text that a story prints.
@@ -123,7 +115,7 @@ impl Admin {
             }
             ["leave", "joint"] => Self::Leave {},
             ["snapshot"] => Self::Snapshot {},
-            ["force-new-cluster"] => Self::force_new_cluster(),
+            ["force-new-cluster"] => Self::ForceNewCluster,
             _ => return None,
         })
     }
@@ -131,9 +123,6 @@ impl Admin {
 
 impl sim_engine::Admin for Admin {
     fn rename_nodes(&mut self, rename: &mut dyn FnMut(&mut String)) {
-        if self.forces_new_cluster() {
-            return;
-        }
         match self {
             Self::Transfer { to: server }
             | Self::AddVoter { server }
@@ -144,7 +133,7 @@ impl sim_engine::Admin for Admin {
             Self::Join { add, learn, remove, .. } => {
                 add.iter_mut().chain(learn).chain(remove).for_each(rename);
             }
-            Self::Leave {} | Self::Snapshot {} => {}
+            Self::Leave {} | Self::Snapshot {} | Self::ForceNewCluster => {}
         }
     }
 }
@@ -157,7 +146,6 @@ impl fmt::Display for Admin {
             Self::AddLearner { server } => write!(f, "add learner {server}"),
             Self::Promote { server } => write!(f, "promote {server}"),
             Self::Demote { server } => write!(f, "demote {server}"),
-            Self::Remove { .. } if self.forces_new_cluster() => f.write_str("force-new-cluster"),
             Self::Remove { server } => write!(f, "remove {server}"),
             Self::Join { add, learn, remove, .. } => {
                 f.write_str("change")?;
@@ -170,6 +158,7 @@ impl fmt::Display for Admin {
             }
             Self::Leave {} => f.write_str("leave joint"),
             Self::Snapshot {} => f.write_str("snapshot"),
+            Self::ForceNewCluster => f.write_str("force-new-cluster"),
         }
     }
 }

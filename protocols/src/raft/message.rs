@@ -66,6 +66,9 @@ pub enum Message {
     /// The reply to a command.
     #[message(label = answer, bytes = 64)]
     ClientReply { seq: u64, answer: Answer },
+    /// An etcd server answers the vote request of a removed member, with HTTP status 403.
+    #[message(label = "removed")]
+    MemberRemoved,
 }
 
 /// The arguments of RequestVote and PreVote.
@@ -174,9 +177,7 @@ impl Message {
     /// The sender's current term; `None` if the message does not contain it.
     pub fn sender_term(&self) -> Option<u64> {
         match self {
-            Self::PreVote(_)
-            | Self::PreVoteReply(_)
-            | Self::RequestVoteReply(VoteReply::REMOVED) => None,
+            Self::PreVote(_) | Self::PreVoteReply(_) => None,
             _ => self.epoch(),
         }
     }

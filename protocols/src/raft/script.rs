@@ -58,6 +58,7 @@ impl Scripted for Raft {
             Message::RequestVoteReply(vote) | Message::PreVoteReply(vote) => {
                 format!("term={} {}", vote.term, if vote.granted { "granted" } else { "refused" })
             }
+            Message::MemberRemoved => String::new(),
             Message::AppendEntries(append) => format!(
                 "term={} prev={}/{} entries={} commit={}{}",
                 append.term,

@@ -68,11 +68,11 @@ impl Comparison<'_> {
         for system in &self.systems {
             let violated = invariants(system, Status::Violated).join(", ");
             let violated = (!violated.is_empty()).then(|| format!("violated: {violated}"));
-            let spans = system.report.outcome.spans_of_facts().map(|(name, time)| {
+            let spans = system.report.outcome.measurements.spans.iter().map(|(name, time)| {
                 let name = name.trim_end_matches("_ms").replace('_', " ");
                 format!("{name} for {}, summed over all nodes and operations", length(*time))
             });
-            for note in violated.into_iter().chain(spans).chain(system.report.unmet.clone()) {
+            for note in violated.into_iter().chain(spans).chain(system.report.unmet()) {
                 let _infallible = writeln!(out, "  {}: {}", system.report.system, translate(&note));
             }
         }

@@ -102,7 +102,7 @@ pub struct Misfits {
 impl Misfits {
     /// Finds none in a poster or in the rows of a failure, which are not the edited timeline.
     pub fn find(report: &Report) -> Self {
-        if report.preset == Preset::Poster || !Lesson::of(&report.trace).is_edited() {
+        if report.preset == Preset::Poster || !Lesson::of(report).is_edited() {
             return Self::default();
         }
         let scene = Scene::of(report);

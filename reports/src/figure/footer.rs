@@ -91,7 +91,7 @@ fn unexpected(report: &Report) -> Option<String> {
         return None;
     }
 
-    let unmet: Vec<String> = report.unmet.iter().map(|why| why.replace('`', "")).collect();
+    let unmet: Vec<String> = report.unmet().iter().map(|why| why.replace('`', "")).collect();
     let more = match unmet.len().saturating_sub(NAMED_MAX) {
         0 => String::new(),
         n => format!("; {n} more"),

@@ -59,7 +59,7 @@ impl Writer {
             Some(holders) => [(two, "two holders"), (holders.stalled(), "stalled")],
             None => [(two, "two leaders"), (measured.leaderless, "no leader")],
         };
-        let spans = report.outcome.spans_of_facts();
+        let spans = report.outcome.measurements.spans.iter();
         let spans = spans.map(|(name, sum)| (*sum, name.strip_suffix("_ms").unwrap_or(name)));
         let in_words = |(length, name): (Duration, &str)| {
             let time = words::short_ms(length.as_nanos());

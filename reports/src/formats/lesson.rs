@@ -33,7 +33,7 @@ pub(super) fn result<'a>(
     if !form.has_result || !report.is_met() {
         return None;
     }
-    let lesson = Lesson::of(&report.trace);
+    let lesson = Lesson::of(report);
     if !lesson.is_declared() {
         return form.is_title_the_result.then_some(&report.title);
     }
@@ -80,7 +80,8 @@ mod tests {
     #[test]
     fn findings_and_full_detail_hide_nothing() {
         let full = Report { detail: Detail::Full, ..sample::split_brain() };
-        let unmet = Report { unmet: vec!["a reason".to_owned()], ..sample::split_brain() };
+        let unmet =
+            Report { findings: vec![sample::deviation("a reason")], ..sample::split_brain() };
         let mut undecided = sample::split_brain();
         undecided.outcome.invariants[0].is_undecided = true;
         for report in [full, unmet, undecided] {

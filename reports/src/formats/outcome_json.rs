@@ -177,7 +177,7 @@ pub(super) fn with_story(report: &Report, story: Story) -> OutcomeJson {
         },
         simulated_ms: Millis::from(Instant::ZERO + outcome.simulated),
         expectation: expectation(report),
-        unmet: report.unmet.clone(),
+        unmet: report.unmet(),
         let_through: LetThrough::of_runs(std::slice::from_ref(report)),
         invariants: outcome.invariants.iter().map(|result| invariant(report, result)).collect(),
         milestones: outcome.milestones.clone(),
@@ -198,7 +198,9 @@ pub(super) fn with_story(report: &Report, story: Story) -> OutcomeJson {
             leaderless: Millis::from(measured.leaderless),
             forced_writes: measured.forced_writes,
             spans: outcome
-                .spans_of_facts()
+                .measurements
+                .spans
+                .iter()
                 .map(|(name, sum)| (*name, Millis::from(*sum)))
                 .collect(),
             counts: measured.counts.clone(),
@@ -241,12 +243,12 @@ fn invariant(report: &Report, result: &InvariantResult) -> Invariant {
     let violation = result.violation.as_ref();
     let kind = report.info(result.name).map_or_else(InvariantKind::default, |info| info.kind);
     Invariant {
-        given_up: report.finding_on(result.name).and_then(|finding| finding.setting),
+        given_up: report.finding_on(result.name).and_then(|finding| finding.setting.clone()),
         name: result.name,
         kind: kind.word(),
         status: result.status().word(),
         exercised: result.exercised,
-        overtime_ms: report.outcome.overtime(result.name).map(Millis::from),
+        overtime_ms: result.overtime.map(Millis::from),
         at_ms: violation.map(|violation| Millis::from(violation.at)),
         why: violation.map(|violation| violation.why.clone()).or_else(|| result.suspended.clone()),
         exemption: violation.and_then(|violation| violation.exemption),

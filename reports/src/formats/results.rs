@@ -1,6 +1,6 @@
 //! The results of the invariants in the terminal report of a run.
 
-use sim_engine::verdict::{Subject, Weight};
+use crate::findings::{Subject, Weight};
 use sim_engine::{InvariantResult, Status, ViolationRecord};
 
 use super::terminal::{Style, Writer};
@@ -81,9 +81,9 @@ impl Writer {
     fn late_recoveries(&mut self, report: &Report) {
         for result in with_status(report, Status::Held) {
             let name = result.name;
-            let Some(overtime) = report.outcome.overtime(name) else { continue };
+            let Some(overtime) = result.overtime else { continue };
             // If the file insists on the limit, this stands among its unmet expectations.
-            if report.findings().iter().any(|it| it.name == name && it.weight != Weight::Counted) {
+            if report.findings.iter().any(|it| it.name == name && it.weight != Weight::Counted) {
                 continue;
             }
 
@@ -179,7 +179,7 @@ impl Writer {
         } else {
             Mark('✕', "not met", Style::Bad)
         };
-        for finding in report.findings().iter().filter(|it| it.weight != Weight::Counted) {
+        for finding in report.findings.iter().filter(|it| it.weight != Weight::Counted) {
             let text = match finding.subject {
                 Subject::Violation => continue,
                 Subject::NotChecked | Subject::Unrecovered => {
@@ -211,7 +211,7 @@ impl Writer {
             let events = format!("witnesses: events {}", events.join(", "));
             self.wrapped(&" ".repeat(indent), indent, &events);
         }
-        if let Some(setting) = report.finding_on(name).and_then(|finding| finding.setting) {
+        if let Some(setting) = report.finding_on(name).and_then(|finding| finding.setting.clone()) {
             self.wrapped(&" ".repeat(INDENT), INDENT, &setting);
         } else if let Some(reason) = found.exemption {
             self.wrapped(&" ".repeat(INDENT), INDENT, &format!("known limit: {reason}"));

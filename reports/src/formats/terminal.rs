@@ -282,6 +282,7 @@ impl Writer {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::findings::{Finding, Subject, Weight};
     use crate::sample;
 
     #[test]
@@ -304,11 +305,13 @@ mod tests {
         report.outcome.invariants.truncate(1);
         let invariant = &mut report.outcome.invariants[0];
         (invariant.exercised, invariant.violation, invariant.is_undecided) = (3, None, true);
-        report.unmet = vec![format!("`{}` is undecided", invariant.name)];
+        let why = format!("`{}` is undecided", invariant.name);
+        report.findings =
+            vec![Finding::new(Subject::Undecided, invariant.name, Weight::Undecided, why)];
         assert!(!report.is_met() && report.is_undecided());
         let text = terminal(&report, false);
         assert!(text.contains("? undecided") && !text.contains("not met"), "{text}");
-        report.unmet.push("another reason".to_owned());
+        report.findings.push(sample::deviation("another reason"));
         assert!(!report.is_undecided());
         assert!(terminal(&report, false).contains("not met"));
     }

@@ -140,7 +140,7 @@ fn graph_of_kept(trace: &Trace, inputs: &[(&&[TraceEvent], bool)]) -> CauseGraph
     for (records, is_kept) in &inputs[..end] {
         events.extend(records.iter().filter(|record| is_needed(record, *is_kept)).cloned());
     }
-    CauseGraph::of(&Trace { node_list: NodeList::new(Vec::new()), events, ..*trace })
+    CauseGraph::of(&Trace::new(NodeList::default(), trace.lexicon, trace.end, events))
 }
 
 /// True if the record begins a step of a node or of the scenario.

@@ -135,7 +135,7 @@ impl<'p> Page<'p> {
         };
         let result = report.outcome.invariants.iter().find(|result| result.name == invariant);
         let exemption = result.and_then(|result| result.violation.as_ref()?.exemption);
-        let setting = report.finding_on(invariant).and_then(|finding| finding.setting);
+        let setting = report.finding_on(invariant).and_then(|finding| finding.setting.clone());
         parts.extend(setting.or_else(|| Some(format!("known limit: {}", exemption?))));
         let mut settings = report.subtitle.clone();
         settings.extend(report.mutant.iter().map(|name| format!("mutant {name}")));

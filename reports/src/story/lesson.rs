@@ -1,15 +1,16 @@
 //! What a scenario says about its figure: the decisive events, its tables, and what it omits.
 
-use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, Trace, TraceEvent};
+use sim_engine::{EventId, EventKind, Instant, Meaning, NodeId, TraceEvent};
 
-use super::selection::Wanted;
+use crate::figure_options::KeptCaption;
+use crate::report::Report;
 
 /// What a figure to scale leaves out.
 const NOT_TO_SCALE: [&str; 4] = ["messages", "compression", "tables", "lens"];
 /// What the view with messages has, even if a lesson omits it.
 const WITH_MESSAGES: [&str; 1] = ["compression"];
 
-/// The declarations of a scenario, as its trace has them.
+/// The declarations of a scenario: its options, and the meanings of its events.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Lesson<'a> {
     /// In the order of time.
@@ -24,9 +25,9 @@ pub(crate) struct Lesson<'a> {
     pub(crate) measures: Vec<Measure<'a>>,
     /// Its last sentence, if the scenario has one.
     pub(crate) result: Option<&'a str>,
-    omitted: Vec<&'a str>,
+    omitted: &'a [String],
     /// The captions that the scenario keeps; the usual ones if empty.
-    pub(super) captions: Vec<Wanted<'a>>,
+    pub(super) captions: &'a [KeptCaption],
     /// The ends of the drawn time, as far as the scenario sets them.
     pub(crate) from: Option<Instant>,
     pub(crate) until: Option<Instant>,
@@ -59,8 +60,21 @@ pub(crate) struct Table<'a> {
 }
 
 impl<'a> Lesson<'a> {
-    pub(crate) fn of(trace: &'a Trace) -> Self {
-        let mut lesson = Self::default();
+    pub(crate) fn of(report: &'a Report) -> Self {
+        let Report { trace, figure, .. } = report;
+        let mut lesson = Self {
+            columns: &figure.columns,
+            tags: &figure.tags,
+            lanes: &figure.lanes,
+            result: figure.result.as_deref(),
+            omitted: &figure.omits,
+            captions: &figure.captions,
+            from: figure.from,
+            until: figure.until,
+            is_to_scale: figure.is_to_scale,
+            ..Self::default()
+        };
+
         for event in &trace.events {
             for meaning in trace.meanings(event) {
                 match meaning {
@@ -77,26 +91,7 @@ impl<'a> Lesson<'a> {
                     Meaning::Measures { since, text } => {
                         lesson.measures.push(Measure { since: *since, event, text });
                     }
-                    Meaning::Lanes(lanes) => lesson.lanes = lanes,
                     Meaning::Table { at, title } => lesson.tables.push(Table { at: *at, title }),
-                    Meaning::Columns(columns) => lesson.columns = columns,
-                    Meaning::Tags(tags) => lesson.tags = tags,
-                    Meaning::Concludes(result) => lesson.result = Some(result),
-                    Meaning::ToScale(is_to_scale) => lesson.is_to_scale = Some(*is_to_scale),
-                    Meaning::Window { from, until } => {
-                        lesson.from = *from;
-                        lesson.until = *until;
-                    }
-                    Meaning::Tells { event, at, say, label, node } => {
-                        lesson.captions.push(Wanted {
-                            event,
-                            at: *at,
-                            node: *node,
-                            say: say.as_deref(),
-                            label: label.as_deref(),
-                        });
-                    }
-                    Meaning::Omits(word) => lesson.omitted.push(word),
                     _ => {}
                 }
             }
@@ -146,7 +141,7 @@ impl<'a> Lesson<'a> {
         match self.is_to_scale {
             Some(true) if NOT_TO_SCALE.contains(&word) => true,
             Some(false) if WITH_MESSAGES.contains(&word) => false,
-            Some(_) | None => self.omitted.contains(&word),
+            Some(_) | None => self.omitted.iter().any(|own| own == word),
         }
     }
 }

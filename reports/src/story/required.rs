@@ -1,7 +1,7 @@
 //! What the figure of a script tells whatever its rank: the author's words, the faults and the
 //! requests of its steps, and the facts of `expect.reaches`.
 
-use sim_engine::{EventId, EventKind, Meaning};
+use sim_engine::{EventId, EventKind};
 
 use super::draft::{Draft, Kind};
 use super::scene::Scene;
@@ -58,10 +58,8 @@ pub(super) fn results(scene: &Scene<'_>) -> Vec<EventId> {
 
 /// True if a script names this fact in `expect.reaches`.
 pub(super) fn expects(scene: &Scene<'_>, fact: &str) -> bool {
-    let Some(first) = scene.trace.events.first() else { return false };
-    let mut meanings = scene.trace.meanings(first).iter();
-    is_own_script(scene)
-        && meanings.any(|meaning| matches!(meaning, Meaning::AboutFacts(own) if own == fact))
+    let mut expected = scene.script.iter().flat_map(|script| &script.expected_facts);
+    is_own_script(scene) && expected.any(|own| own == fact)
 }
 
 /// True if a caption has the `say` of a script's step.

@@ -19,10 +19,10 @@ use super::outages::{self, Explained};
 use super::script::{did, is_mark};
 use super::terms::Term;
 use super::versions::Content;
+use crate::figure_options::Script;
 use crate::preset::{Detail, Preset};
 use crate::proof::Account;
 use crate::report::{Report, violations};
-use crate::script::Script;
 
 /// A message with its end.
 #[derive(Clone, Debug)]
@@ -178,7 +178,7 @@ pub(crate) struct Scene<'a> {
     pub(super) has_captions: bool,
     pub(crate) lesson: Lesson<'a>,
     /// Present if the run is drawn as one incident.
-    pub(crate) script: Option<Script<'a>>,
+    pub(crate) script: Option<&'a Script>,
     /// The violation that is explained.
     pub(crate) violation: Option<&'a TraceEvent>,
     /// The event at which it shows, if it is a failure, and the rows of that failure.
@@ -218,7 +218,7 @@ impl<'a> Scene<'a> {
             by_time: Vec::new(),
             first_fault: None,
             has_captions: false,
-            lesson: Lesson::of(trace),
+            lesson: Lesson::of(report),
             script: None,
             violation: report.explained_violation().map(|(event, _)| event),
             failure: None,

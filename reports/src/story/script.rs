@@ -39,7 +39,7 @@ pub(crate) fn steps<'a>(scene: &Scene<'a>) -> Vec<&'a TraceEvent> {
 
 /// When the incident of a script begins: with its first step or chosen event, or else with the run.
 pub(super) fn begin(scene: &Scene<'_>) -> Instant {
-    let chosen = scene.script.iter().flat_map(|script| script.chosen);
+    let chosen = scene.script.iter().flat_map(|script| &script.chosen);
     let chosen = chosen.filter_map(|id| scene.causes.get(id).copied());
     let first_step = steps(scene).first().map_or(Instant::ZERO, |step| step.at);
     let first = chosen.chain(scene.violation).map(|event| event.at).fold(first_step, Instant::min);

@@ -4,6 +4,7 @@ use sim_engine::{Duration, Instant, NodeId};
 
 use super::draft::{Draft, Kind};
 use super::{Scene, Sign, Story, StoryStep, Window, required};
+use crate::figure_options::KeptCaption;
 use crate::preset::Preset;
 use crate::sort::Sort;
 use crate::words;
@@ -28,17 +29,7 @@ pub const CAPTION_EVENTS: [&str; 11] = [
 /// An author's words follow their event this far from their time, as after a small change.
 const DRIFT_MAX: Duration = Duration::secs(1);
 
-/// An entry of `figure.captions`.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Wanted<'a> {
-    pub(super) event: &'a str,
-    pub(super) at: Instant,
-    pub(super) node: Option<NodeId>,
-    pub(super) say: Option<&'a str>,
-    pub(super) label: Option<&'a str>,
-}
-
-impl Wanted<'_> {
+impl KeptCaption {
     const fn has_words(&self) -> bool {
         self.say.is_some() || self.label.is_some()
     }
@@ -122,9 +113,9 @@ fn step(scene: &Scene<'_>, kept: Kept, number: usize) -> StoryStep {
     let wanted = &scene.lesson.captions[entry];
 
     step.entry = Some(entry);
-    step.label = wanted.label.map(str::to_owned);
+    step.label.clone_from(&wanted.label);
     step.is_authored |= wanted.has_words();
-    if let Some(say) = wanted.say {
+    if let Some(say) = &wanted.say {
         step.sentence = words::full_stop(say);
         // The number stands at the node of the entry, whichever node the words begin with.
         step.subject = None;
@@ -150,11 +141,11 @@ fn folded_faults(scene: &Scene<'_>, drafts: &[Draft]) -> Vec<Draft> {
 }
 
 /// The words of an entry that no event fits, at its node and time.
-fn without_event(scene: &Scene<'_>, window: Window, wanted: &Wanted<'_>) -> Option<Draft> {
+fn without_event(scene: &Scene<'_>, window: Window, wanted: &KeptCaption) -> Option<Draft> {
     if !wanted.is_shown(scene) || wanted.at > window.to {
         return None;
     }
-    let sentence = Sentence::plain(wanted.say?.to_owned());
+    let sentence = Sentence::plain(wanted.say.clone()?);
     let at = wanted.at.max(window.from);
     let previous = scene.events_back_from(at).next()?;
     let draft = Draft::new(previous, sentence, required::SCORE, Kind::ScenarioStep);
@@ -212,13 +203,13 @@ pub(crate) fn adds_violation(scene: &Scene<'_>, story: &Story) -> bool {
     !scene.lesson.captions.is_empty() && story.steps.iter().any(is_unlisted)
 }
 
-fn misfit(scene: &Scene<'_>, wanted: &Wanted<'_>, step: Option<&StoryStep>) -> Option<String> {
+fn misfit(scene: &Scene<'_>, wanted: &KeptCaption, step: Option<&StoryStep>) -> Option<String> {
     if !wanted.is_shown(scene) {
         // A window is meant to drop generated captions.
         return wanted.has_words().then(|| "it is outside `figure.window`".to_owned());
     }
 
-    let event = wanted.event;
+    let event = &wanted.event;
     let place = describe_place(scene, wanted.node, wanted.at);
     let lack = format!("the story has no `{event}` {place}");
     let Some(step) = step else { return Some(format!("{lack}, so the entry is left out")) };

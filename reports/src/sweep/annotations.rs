@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use super::summary::{Judgment, SweepSummary, replayed};
+use super::unmet::Unmet;
 use crate::program::as_called;
 use crate::sort::Sort;
 
@@ -23,9 +24,9 @@ struct Annotation {
 pub fn annotations(sweeps: &[SweepSummary]) -> String {
     let mut all = Vec::new();
     for file in replayed(sweeps) {
-        if file.expectation != Judgment::Met || file.is_known_failure() {
+        if file.expectation != Judgment::Met || file.is_known_failure {
             all.push(Annotation {
-                is_warning: file.is_known_failure(),
+                is_warning: file.is_known_failure,
                 judgment: file.expectation,
                 title: file.file.clone(),
                 text: format!("{}\n{}", file.why, as_called(&file.command)),
@@ -33,11 +34,11 @@ pub fn annotations(sweeps: &[SweepSummary]) -> String {
         }
     }
     for sweep in sweeps {
-        all.extend(sweep.unmet.iter().map(|why| Annotation {
+        all.extend(sweep.unmet.iter().map(|unmet| Annotation {
             is_warning: sweep.is_only_unfinished(),
             judgment: sweep.expectation,
             title: sweep.label(),
-            text: text(sweep, why),
+            text: text(sweep, unmet),
         }));
     }
     all.order_by(|annotation| (annotation.is_warning, annotation.judgment));
@@ -55,20 +56,18 @@ pub fn notice(title: &str, text: &str) -> String {
 }
 
 /// An unmet expectation with the command of its seed, if it has one.
-fn text(sweep: &SweepSummary, why: &str) -> String {
-    let violation =
-        sweep.violated.iter().find(|violated| why == sweep.violation_sentence(violated));
-    let timeout = sweep.timed_out.as_ref().filter(|aborted| why == aborted.timeout_sentence());
-    match (violation, timeout) {
-        (Some(violation), _) => {
-            format!("{why}\n{}\n{}", violation.why, as_called(&violation.command))
+fn text(sweep: &SweepSummary, unmet: &Unmet) -> String {
+    let mut lines = vec![sweep.sentence(unmet)];
+    match unmet {
+        Unmet::Violated(name) => {
+            let violation = sweep.failing(name).into_iter();
+            lines.extend(violation.flat_map(|it| [it.why(), as_called(&it.command)]));
         }
-        (None, Some(timeout)) => format!("{why}\n{}", as_called(&timeout.command)),
-        (None, None) => match sweep.command_of_entry(why) {
-            Some(command) => format!("{why}\n{}", as_called(&command)),
-            None => why.to_owned(),
-        },
+        Unmet::TimedOut => lines.extend(sweep.timed_out.iter().map(|it| as_called(&it.command))),
+        Unmet::SingleRun { command, .. } => lines.push(as_called(command)),
+        _ => {}
     }
+    lines.join("\n")
 }
 
 /// A row of the job summary.
@@ -85,8 +84,8 @@ struct Row {
 fn reasons(sweep: &SweepSummary) -> Vec<String> {
     let commands = sweep.commands_of_other_failures();
     let commands = commands.iter().map(|command| format!("`{}`", as_called(command))).collect();
-    let remarks = sweep.let_through().clauses();
-    [sweep.unmet.clone(), sweep.causes(), commands, sweep.notes(), remarks].concat()
+    let remarks = sweep.remarks().clauses();
+    [sweep.unmet_sentences(), sweep.causes(), commands, sweep.notes(), remarks].concat()
 }
 
 /// The table of the job summary.
@@ -147,7 +146,8 @@ mod tests {
     #[test]
     fn each_unmet_expectation_is_one_annotation() {
         let mut sweep = sample::whole();
-        sweep.unmet = vec![sweep.violation_sentence(&sweep.violated[0]), "100 %, twice".to_owned()];
+        sweep.unmet =
+            vec![Unmet::Violated("one-leader".to_owned()), Unmet::Text("100 %, twice".to_owned())];
         sweep.changes = vec!["--set a=b:c,d".to_owned()];
         let expected = "::error title=storm · one --set a=b%3Ac%2Cd::`one-leader` was violated \
                         in 3 of 30 seeds, first in seed 4%0A\
@@ -156,7 +156,7 @@ mod tests {
                         ::error title=storm · one --set a=b%3Ac%2Cd\
                         ::100 %25, twice\n";
         assert_eq!(annotations(&[sweep.clone()]), expected);
-        sweep.unmet = vec!["again".to_owned(); 40];
+        sweep.unmet = vec![Unmet::Limited; 40];
         assert_eq!(annotations(&[sweep]).lines().count(), SHOWN_MAX);
     }
 }

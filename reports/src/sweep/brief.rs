@@ -2,10 +2,10 @@
 
 use sim_engine::Duration;
 
-use super::gaps::Gap;
 use super::summary::{InvariantTally, Judgment, Operations, SweepSummary, Violated};
 use super::terminal::{effort, line, paint};
 use super::text::count;
+use super::unmet::Unmet;
 use crate::lang::lists::{names_or_number, unchecked};
 use crate::lang::{fragment, invariant_titles, padded, translate};
 use crate::program::{as_called, quoted};
@@ -90,9 +90,9 @@ fn names<'s>(sweep: &'s SweepSummary, fits: &dyn Fn(&InvariantTally) -> bool) ->
 
 /// The known limits, and what the scenario allows by name, each with its heading.
 fn allowed(sweep: &SweepSummary) -> [(&'static str, Vec<&Violated>); 2] {
-    let weak_settings = sweep.further().weak_settings;
+    let weak_settings = &sweep.weak_settings;
     let is_limit = |violated: &&Violated| {
-        let own = sweep.exemptions().filter(|it| it.invariant == violated.invariant);
+        let own = sweep.exempt.iter().filter(|it| it.invariant == violated.invariant);
         let are_all_exempt = own.map(|it| it.violated).sum::<u64>() >= violated.seeds;
         are_all_exempt && !weak_settings.contains_key(&violated.invariant)
     };
@@ -116,10 +116,10 @@ fn allowed_violations(out: &mut String, sweep: &SweepSummary) {
     }
 
     let mut causes: Vec<String> = Vec::new();
-    for cause in sweep.further().weak_settings.into_values() {
+    for cause in sweep.weak_settings.values() {
         if !causes.contains(&cause.why) {
             below(out, &translate(&cause.why));
-            causes.push(cause.why);
+            causes.push(cause.why.clone());
         }
     }
 }
@@ -146,9 +146,10 @@ fn not_checked(out: &mut String, sweep: &SweepSummary) {
             format!("skipped in up to {} because of faults or settings", count(most, "seed"));
         entry(out, ('–', DIM), "not checked", &unchecked(&suspended, &reason, INDENT));
         // The line about unrecovered seeds has a cause of its own.
-        let further = sweep.further();
-        let unrecovered = further.unrecovered.map(|overdue| overdue.longest_seed);
-        if let Some(first) = further.first_suspended.filter(|it| Some(it.seed) != unrecovered) {
+        let unrecovered = sweep.unrecovered.as_ref().map(|overdue| overdue.longest_seed);
+        if let Some(first) =
+            sweep.first_suspended.as_ref().filter(|it| Some(it.seed) != unrecovered)
+        {
             below(out, &translate(&spoken(&first.sentence())));
         }
     }
@@ -167,11 +168,11 @@ fn failures(out: &mut String, sweep: &SweepSummary) {
             ),
         );
         if violated.is_invariant() {
-            let why = first_clauses(violated.message());
+            let why = first_clauses(&violated.message);
             below(out, &translate(&spoken(&format!("at {}: {why}", violated.at))));
         }
-        if let Some(cause) = violated.cause() {
-            below(out, &translate(cause));
+        if let Some(cause) = &violated.cause {
+            below(out, &translate(cause.sentence()));
         }
         below(out, &as_called(&violated.command));
         if let Some(file) = &violated.failure {
@@ -185,8 +186,8 @@ fn failures(out: &mut String, sweep: &SweepSummary) {
     }
     let sign =
         if sweep.is_undecided() { paint(UNSURE, "?", true) } else { paint(BAD, "✕", true) };
-    let mut unmet = sweep.plain_unmet();
-    unmet.retain(|own| failing.iter().all(|it| *own != spoken(&sweep.violation_sentence(it))));
+    let others = sweep.unmet.iter().filter(|unmet| !matches!(unmet, Unmet::Violated(_)));
+    let mut unmet: Vec<String> = others.map(|unmet| sweep.plain_sentence(unmet)).collect();
     // Advice comes last, and must not be cut off.
     let advice = unmet.pop();
     for sentence in at_most(unmet, UNMET_MAX - 1).into_iter().chain(advice) {
@@ -216,39 +217,5 @@ impl SweepSummary {
         let counts = translate(&format!("{held} held, {idle} not checked")).into_owned();
         let digest = translate(&format!("digest {}", self.digest)).into_owned();
         [vec![self.label(), counts], self.allowed_in_brief(), vec![digest]].concat().join(" · ")
-    }
-
-    /// The sentences of `unmet` as people read them.
-    pub fn plain_unmet(&self) -> Vec<String> {
-        self.unmet.iter().map(|sentence| self.plainly(sentence)).collect()
-    }
-
-    /// The same for the notes. The faults without effect share the last one.
-    pub fn brief_notes(&self) -> Vec<String> {
-        let mut notes = self.notes();
-        let note_of = |kind: &str| Gap::IdleFault(kind.to_owned()).to_string();
-        let mut idle: Vec<&str> = self.faults.iter().map(|fault| fault.kind.as_str()).collect();
-        idle.retain(|kind| notes.contains(&note_of(kind)));
-        if idle.len() > 1 {
-            notes.retain(|note| idle.iter().all(|kind| *note != note_of(kind)));
-            notes.push(format!("these faults took effect in no seed: `{}`", idle.join("`, `")));
-        }
-        notes.iter().map(|note| self.plainly(note)).collect()
-    }
-
-    fn plainly(&self, sentence: &str) -> String {
-        let mut sentence = spoken(sentence);
-        for gap in self.gaps() {
-            let plain = match &gap {
-                Gap::NotExercised(name) => {
-                    format!("no event triggered a check of `{name}` in any seed")
-                }
-                Gap::Suspended(name) => format!("`{name}` was checked in no seed"),
-                Gap::NothingJudged => "no invariant was checked in any seed".to_owned(),
-                _ => continue,
-            };
-            sentence = sentence.replace(&gap.to_string(), &plain);
-        }
-        sentence
     }
 }

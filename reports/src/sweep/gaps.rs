@@ -5,17 +5,12 @@ use std::fmt;
 use sim_engine::InvariantKind;
 
 use super::summary::{InvariantTally, StepTally, SweepSummary};
-use super::text::count;
 
 /// The step with which random faults end.
 const RECOVER: &str = "recover";
 
-/// A fault of a search that has had no effect is worth a note once it was injected this often.
-const SEARCHED_INJECTIONS_MIN: u64 = 50;
-
 /// Something that no seed has shown. Its sentence contains no count.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Gap {
     /// This invariant is expected to be violated.
     NotViolated(String),
@@ -35,7 +30,29 @@ pub enum Gap {
     NothingJudged,
 }
 
+/// The two ways to word a sentence.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Wording {
+    /// With the terms of the JSON.
+    Exact,
+    /// For a reader who doesn't know those terms.
+    Plain,
+}
+
 impl Gap {
+    pub(super) fn sentence(&self, wording: Wording) -> String {
+        match (wording, self) {
+            (Wording::Plain, Self::NotExercised(name)) => {
+                format!("no event triggered a check of `{name}` in any seed")
+            }
+            (Wording::Plain, Self::Suspended(name)) => format!("`{name}` was checked in no seed"),
+            (Wording::Plain, Self::NothingJudged) => {
+                "no invariant was checked in any seed".to_owned()
+            }
+            _ => self.to_string(),
+        }
+    }
+
     /// True if it misses an expectation. Any other gap leaves progress unjudged.
     pub const fn is_miss(&self) -> bool {
         !matches!(self, Self::Suspended(_) | Self::NoSuccess | Self::NothingJudged)
@@ -60,47 +77,12 @@ impl fmt::Display for Gap {
 }
 
 impl SweepSummary {
-    /// What a sweep has not shown although it has passed: the gaps of a sample that is too small,
-    /// late and unchecked recoveries, and the kinds of random faults that took no effect.
-    pub fn notes(&self) -> Vec<String> {
-        if !self.is_met() {
-            return Vec::new();
-        }
-        let seeds = count(self.seeds.run, "seed");
-        let gaps = self.gaps().into_iter();
-        let mut notes = Vec::from_iter(self.unchecked_fields());
-        notes.extend(gaps.map(|gap| format!("{gap}; a sample of {seeds} is too small")));
-        notes.extend(self.late_seeds());
-        notes.extend(self.unrecovered_seeds());
-        if self.further().unchecked_recoveries > 0 {
-            notes.push(
-                "recovery was not checked: `chaos.within` sets a time limit for it".to_owned(),
-            );
-        }
-        // A script can be meant to let all its operations fail.
-        if self.has_no_success() && !self.has_random_faults() {
-            notes.push(Gap::NoSuccess.to_string());
-        }
-        if self.has_random_faults() && !self.is_randomized() {
-            // A search draws kinds that the scenario doesn't name, some of them only a few times.
-            let least =
-                if self.further().searched_seeds == 0 { 0 } else { SEARCHED_INJECTIONS_MIN };
-            for fault in self.faults.iter().filter(|it| it.effective == 0 && it.injected >= least) {
-                if self.steps.iter().all(|step| step.kind != fault.kind) {
-                    notes.push(Gap::IdleFault(fault.kind.clone()).to_string());
-                }
-            }
-        }
-        notes
-    }
-
     /// True if the result is undecided only because a budget has left seeds out. The seeds that
     /// were run have shown all that is expected, or this is a shard, and `merge` checks that.
     pub fn is_only_unfinished(&self) -> bool {
         let has_open_runs =
             self.limited > 0 || self.invariants.iter().any(|tally| tally.undecided > 0);
-        let further = self.further();
-        let has_other_cause = further.why_no_faults.is_some() || further.single_runs().count() > 0;
+        let has_other_cause = self.why_no_faults.is_some() || self.single_runs().count() > 0;
         let has_open_runs = has_open_runs || self.has_unjudged_failure() || has_other_cause;
         let has_seeds_left = self.seeds.run < self.seeds.to - self.seeds.from;
         let has_shown_all = self.whole.is_some() || (self.seeds.run > 0 && self.gaps().is_empty());
@@ -115,15 +97,15 @@ impl SweepSummary {
     /// True if a seed has not recovered under the settings of the file. They guarantee nothing, but
     /// a bug would look the same. Drawn settings are meant to be too hard at times.
     pub fn has_unjudged_failure(&self) -> bool {
-        self.further().unrecovered.is_some() && !self.is_randomized()
+        self.unrecovered.is_some() && !self.is_randomized()
     }
 
     /// True if an operation had to succeed, and neither a success nor a violation has occurred.
     pub fn lacks_success(&self) -> bool {
-        self.operations.ok == 0 && self.violated.is_empty() && self.further().needs_success
+        self.operations.ok == 0 && self.violated.is_empty() && self.needs_success
     }
 
-    const fn has_no_success(&self) -> bool {
+    pub(super) const fn has_no_success(&self) -> bool {
         self.operations.ok == 0 && self.operations.failed + self.operations.unknown > 0
     }
 
@@ -204,7 +186,7 @@ impl SweepSummary {
     }
 
     /// True if the runs have a recovery that is no step of the scenario.
-    fn has_random_faults(&self) -> bool {
+    pub(super) fn has_random_faults(&self) -> bool {
         self.faults.iter().any(|fault| fault.kind == RECOVER)
             && self.steps.iter().all(|step| step.kind != RECOVER)
     }

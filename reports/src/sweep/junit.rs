@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::summary::{InvariantTally, Judgment, Replayed, SweepSummary, replayed};
+use super::unmet::Unmet;
 use crate::program::quoted;
 
 /// The rows of failures as text, by the label of the sweep and the invariant.
@@ -34,7 +35,7 @@ fn explain(status: &mut TestCaseStatus, reason: &str, details: &[String]) {
 fn replay(replayed: &Replayed) -> TestCase {
     let mut status = match replayed.expectation {
         // JUnit has no expected failures; pytest skips them, too.
-        Judgment::Met if replayed.is_known_failure() => TestCaseStatus::skipped(),
+        Judgment::Met if replayed.is_known_failure => TestCaseStatus::skipped(),
         Judgment::Met => TestCaseStatus::success(),
         Judgment::Undecided => TestCaseStatus::skipped(),
         Judgment::NotMet => TestCaseStatus::non_success(NonSuccessKind::Failure),
@@ -65,10 +66,10 @@ fn suite(sweep: &SweepSummary, rows: &FailureRows) -> TestSuite {
         }
         suite.add_test_case(case);
     }
-    let of_invariants: Vec<String> =
-        sweep.invariants.iter().flat_map(|tally| sweep.unmet_of(tally)).collect();
-    let others = sweep.unmet.iter().filter(|why| !of_invariants.contains(why));
-    let mut rest = match others.cloned().collect::<Vec<_>>() {
+    let has_own_case =
+        |unmet: &Unmet| unmet.invariant().is_some_and(|it| sweep.tally(it).is_some());
+    let others = sweep.unmet.iter().filter(|unmet| !has_own_case(unmet));
+    let mut rest = match others.map(|unmet| sweep.sentence(unmet)).collect::<Vec<_>>() {
         unmet if sweep.is_undecided() => {
             let mut status = TestCaseStatus::skipped();
             status.set_message([vec!["undecided".to_owned()], unmet].concat().join(": "));
@@ -92,7 +93,7 @@ fn suite(sweep: &SweepSummary, rows: &FailureRows) -> TestSuite {
     }
     let mut case = TestCase::new("expectation", rest);
     case.set_classname(name).set_time(sweep.timing.wall_s.0);
-    let notes = [sweep.notes(), sweep.let_through().clauses()].concat();
+    let notes = [sweep.notes(), sweep.remarks().clauses()].concat();
     if !notes.is_empty() {
         case.set_system_out(notes.join("\n"));
     }
@@ -106,7 +107,8 @@ fn status(
     rows: Option<&String>,
 ) -> TestCaseStatus {
     let violation = sweep.violated.iter().find(|violation| violation.invariant == invariant.name);
-    if let Some(why) = sweep.unmet_of(invariant).first() {
+    if let Some(unmet) = sweep.unmet.iter().find(|it| it.invariant() == Some(&invariant.name)) {
+        let why = &sweep.sentence(unmet);
         if sweep.is_undecided() {
             let mut status = TestCaseStatus::skipped();
             status.set_message(why.clone());
@@ -122,7 +124,7 @@ fn status(
             violation.failure.iter().map(|file| format!("partitura replay {}", quoted(file)));
         let mut lines: Vec<String> = [violation.command.clone()].into_iter().chain(file).collect();
         lines.extend(rows.map(|rows| format!("\n{rows}")));
-        explain(&mut status, &format!("{why} at {}: {}", violation.at, violation.why), &lines);
+        explain(&mut status, &format!("{why} at {}: {}", violation.at, violation.why()), &lines);
         return status;
     }
     if violation.is_none() && invariant.held == 0 {
@@ -136,18 +138,15 @@ fn status(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sweep::sample;
+    use crate::sweep::{Gap, sample};
 
     #[test]
     fn each_invariant_is_a_test_case() {
         let mut sweep = sample::whole();
-        sweep.unmet = vec![
-            "`one-leader` was violated in 3 of 30 seeds, first in seed 4".to_owned(),
-            "`durability` was violated in 2 of 30 seeds, first in seed 12".to_owned(),
-            "1 of 30 seeds panicked, first seed 25".to_owned(),
-        ];
+        let violated = ["one-leader", "durability"].map(|name| Unmet::Violated(name.to_owned()));
+        sweep.unmet = violated.into_iter().chain([Unmet::Panicked]).collect();
         let [_, _, mut last] = sample::parts();
-        last.unmet = vec!["`one-leader` was violated in no seed".to_owned()];
+        last.unmet = vec![Unmet::Gap(Gap::NotViolated("one-leader".to_owned()))];
         insta::assert_snapshot!(junit(&[sweep, last], &FailureRows::new()));
     }
 }

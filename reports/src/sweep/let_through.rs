@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use crate::findings::{Finding, Subject, Weight};
 use serde::{Deserialize, Serialize};
-use sim_engine::verdict::{Finding, Subject, Weight};
 
 use super::summary::SweepSummary;
 use super::text::{as_text, count};
@@ -69,7 +69,11 @@ impl Kind {
             Subject::Missed | Subject::IdleStep | Subject::Deviation => Self::MissedExpectations,
             Subject::UncheckedRecovery => Self::UncheckedRecoveries,
             Subject::RefusedCommand => Self::RefusedCommands,
-            _ => Self::UncheckedExpectations,
+            Subject::ForbiddenFact
+            | Subject::NotChecked
+            | Subject::Undecided
+            | Subject::Unrecovered
+            | Subject::Stopped => Self::UncheckedExpectations,
         }
     }
 
@@ -91,7 +95,7 @@ impl LetThrough {
     pub fn of_runs(reports: &[Report]) -> Self {
         let mut sum = Self::default();
         for report in reports {
-            sum.add_run(&report.findings(), &[Weight::Counted], None);
+            sum.add_run(&report.findings, &[Weight::Counted], None);
         }
         sum
     }
@@ -100,7 +104,7 @@ impl LetThrough {
     pub fn of_sweeps(sweeps: &[SweepSummary]) -> Self {
         let mut sum = Self::default();
         for sweep in sweeps {
-            let mut own = sweep.let_through();
+            let mut own = sweep.remarks();
             if sweeps.len() > 1 {
                 for example in own.0.values_mut().filter_map(|runs| runs.example.as_mut()) {
                     example.scenario.clone_from(&sweep.scenario);
@@ -195,10 +199,9 @@ impl LetThrough {
 
 impl SweepSummary {
     /// The counts of its seeds. The run with the seed of the file adds what only it has shown.
-    pub fn let_through(&self) -> LetThrough {
-        let further = self.further();
-        let mut sum = further.let_through;
-        let mut own = further.own_let_through.unwrap_or_default();
+    pub fn remarks(&self) -> LetThrough {
+        let mut sum = self.let_through.clone();
+        let mut own = self.own_let_through.clone().unwrap_or_default();
 
         own.0.retain(|kind, runs| {
             let Some(known) = sum.0.get(kind) else { return true };

@@ -1,5 +1,9 @@
 //! Merges the summaries of two ranges of seeds.
 
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use super::examples::{Overdue, SeedCause};
 use super::summary::{Aborted, Exempt, FaultTally, SweepSummary, Timing, Violated};
 use crate::sort::Sort;
 
@@ -28,8 +32,9 @@ pub fn append(whole: &mut SweepSummary, later: &SweepSummary) {
     for (name, n) in &later.milestones {
         *whole.milestones.entry(name.clone()).or_default() += n;
     }
-    whole.add_further(later.further());
-    for exempt in later.exemptions() {
+    append_search(whole, later);
+    append_examples(whole, later);
+    for exempt in &later.exempt {
         append_exempt(whole, exempt);
     }
     for fault in &later.faults {
@@ -52,6 +57,61 @@ pub fn append(whole: &mut SweepSummary, later: &SweepSummary) {
     whole.limited += later.limited;
     whole.digest = sum_of_digests(&whole.digest, &later.digest);
     append_timing(&mut whole.timing, &later.timing);
+}
+
+/// Adds the counts that describe how the seeds were searched.
+fn append_search(whole: &mut SweepSummary, later: &SweepSummary) {
+    whole.strict_seeds += later.strict_seeds;
+    whole.excused_seeds += later.excused_seeds;
+    whole.unchecked_recoveries += later.unchecked_recoveries;
+    whole.searched_seeds += later.searched_seeds;
+    whole.lasting_faults += later.lasting_faults;
+    whole.overlapping_faults += later.overlapping_faults;
+    whole.new_leaders =
+        whole.new_leaders.into_iter().chain(later.new_leaders).reduce(u64::saturating_add);
+    whole.needs_success |= later.needs_success;
+    whole.let_through.add(&later.let_through);
+    whole.unchecked_fields =
+        common_fields(whole.unchecked_fields.take(), later.unchecked_fields.clone());
+}
+
+/// Keeps the first or the worst example of each kind.
+fn append_examples(whole: &mut SweepSummary, later: &SweepSummary) {
+    keep_first_causes(&mut whole.first_undecided, &later.first_undecided);
+    keep_first_causes(&mut whole.weak_settings, &later.weak_settings);
+    whole.first_suspended =
+        whole.first_suspended.iter().chain(&later.first_suspended).min().cloned();
+
+    whole.late = Overdue::sum([whole.late.take(), later.late.clone()]);
+    whole.unrecovered = Overdue::sum([whole.unrecovered.take(), later.unrecovered.clone()]);
+    let outages = whole.longest_outage.into_iter().chain(later.longest_outage);
+    whole.longest_outage = outages.max_by_key(|outage| (outage.length_ms, Reverse(outage.seed)));
+
+    // These are the same in each part that has them.
+    whole.why_no_faults = whole.why_no_faults.take().or_else(|| later.why_no_faults.clone());
+    whole.fatal_loss = whole.fatal_loss.take().or_else(|| later.fatal_loss.clone());
+    whole.own_run = whole.own_run.take().or_else(|| later.own_run.clone());
+    whole.own_let_through = whole.own_let_through.take().or_else(|| later.own_let_through.clone());
+}
+
+/// The fields that both parts of a sweep have left out.
+fn common_fields(one: Option<Vec<String>>, other: Option<Vec<String>>) -> Option<Vec<String>> {
+    match (one, other) {
+        (Some(mut one), Some(other)) => {
+            one.retain(|field| other.contains(field));
+            Some(one)
+        }
+        (one, other) => one.or(other),
+    }
+}
+
+/// For each invariant, keeps the cause in the first seed that has one.
+fn keep_first_causes(causes: &mut BTreeMap<String, SeedCause>, more: &BTreeMap<String, SeedCause>) {
+    for (invariant, cause) in more {
+        if causes.get(invariant).is_none_or(|known| cause < known) {
+            causes.insert(invariant.clone(), cause.clone());
+        }
+    }
 }
 
 /// A sum, so that the order of the runs does not matter.
@@ -121,6 +181,7 @@ fn append_timing(whole: &mut Timing, later: &Timing) {
     whole.wall_s = whole.wall_s.max(later.wall_s);
     whole.cpu_s.0 += later.cpu_s.0;
     whole.jobs += later.jobs;
+    whole.is_reused &= later.is_reused;
     whole.seeds_per_second += later.seeds_per_second;
 }
 

@@ -3,13 +3,14 @@
 mod annotations;
 mod brief;
 mod chart;
-mod further;
+mod examples;
 mod gaps;
 mod json;
 mod judged;
 mod junit;
 mod let_through;
 mod merge;
+mod notes;
 mod rates;
 #[cfg(test)]
 mod sample;
@@ -21,7 +22,7 @@ mod unmet;
 pub use annotations::{annotations, markdown, notice};
 pub use brief::{at_most, brief, verdict_line};
 pub use chart::chart;
-pub use further::{Further, LongestOutage, Overdue, OwnRun, SeedCause, late_sentence};
+pub use examples::{LongestOutage, Overdue, OwnRun, SeedCause, late_sentence};
 pub use gaps::Gap;
 pub use judged::Judged;
 pub use junit::{FailureRows, junit};
@@ -29,9 +30,9 @@ pub use let_through::LetThrough;
 pub use merge::append;
 pub(crate) use rates::FaultEffect;
 pub use summary::{
-    Aborted, Cell, Exempt, Expected, FORMAT, FaultTally, InvariantTally, Judgment, Operations,
-    Replayed, Seeds, StepTally, SweepSummary, Timing, Violated, Whole, replayed,
+    Aborted, Cause, Cell, Exempt, Expected, FORMAT, FaultTally, InvariantTally, Judgment,
+    Operations, Replayed, Seeds, StepTally, SweepSummary, Timing, Violated, Whole, replayed,
 };
 pub use terminal::terminal;
 pub use text::{Seconds, count};
-pub use unmet::WHY_UNDECIDED;
+pub use unmet::{Unmet, WHY_UNDECIDED};

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use super::summary::{
     Aborted, Cell, Expected, FORMAT, FaultTally, InvariantTally, Judgment, Operations, Seeds,
-    SweepSummary, Timing, Violated,
+    SweepSummary, Violated,
 };
+use super::unmet::Unmet;
 
 /// Ten seeds starting at `from`; each violated invariant with its first seed.
 fn part(from: u64, violations: &[(&str, u64)]) -> SweepSummary {
@@ -15,7 +16,8 @@ fn part(from: u64, violations: &[(&str, u64)]) -> SweepSummary {
         first_seed: *seed,
         expected: false,
         at: format!("{seed}.5 ms"),
-        why: format!("`{invariant}` is violated in seed {seed} & <said> so"),
+        cause: None,
+        message: format!("`{invariant}` is violated in seed {seed} & <said> so"),
         failure: Some(format!("failures/storm-one-{seed}-{invariant}.json")),
         command: format!("cargo run -- --scenario storm --seed {seed}"),
     };
@@ -49,28 +51,18 @@ fn part(from: u64, violations: &[(&str, u64)]) -> SweepSummary {
         changes: vec!["--mutant forgetful".to_owned()],
         fingerprint: "00000000000000aa".to_owned(),
         seeds: Seeds { from, to: from + 10, run: 10 },
-        whole: None,
         expectation: Judgment::NotMet,
-        file: None,
-        replayed: Vec::new(),
-        unmet: vec!["`one-leader` was violated in 1 of 10 seeds".to_owned()],
+        unmet: vec![Unmet::Text("`one-leader` was violated in 1 of 10 seeds".to_owned())],
         violated: violations.iter().map(violated).collect(),
-        panicked: None,
-        timed_out: None,
-        missing: Vec::new(),
-        commit: None,
         invariants: ["one-leader", "durability", "liveness"].map(invariant).to_vec(),
         milestones: BTreeMap::from([("elected".to_owned(), from + 1), ("merged".to_owned(), 0)]),
-        exempt: Vec::new(),
         never_reached: vec!["merged".to_owned()],
         faults: vec![FaultTally { kind: "crash".to_owned(), injected: 12, effective: 9, seeds: 6 }],
         invariant_by_fault: ["one-leader", "durability"].map(cells).into(),
         operations: Operations { ok: 90, failed: 1, unknown: 9 },
-        steps: Vec::new(),
-        limited: 0,
         expect: Expected { reaches: vec!["merged".to_owned()], ..Expected::default() },
         digest: "0000000000000001".to_owned(),
-        timing: Timing::default(),
+        ..SweepSummary::default()
     }
 }
 

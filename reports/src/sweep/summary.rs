@@ -8,14 +8,16 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use sim_engine::InvariantResult;
 
-use super::text::Seconds;
-use crate::sweep::text::as_text;
+use super::examples::{LongestOutage, Overdue, OwnRun, SeedCause};
+use super::let_through::LetThrough;
+use super::text::{Seconds, as_text};
+use super::unmet::Unmet;
 
 /// The current format.
 pub const FORMAT: &str = "partitura-sweep/2";
 
 /// The result of a sweep of one system.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self")]
 pub struct SweepSummary {
     /// [`FORMAT`].
@@ -49,9 +51,9 @@ pub struct SweepSummary {
     pub replayed: Vec<Replayed>,
     /// The result of the seeds.
     pub expectation: Judgment,
-    /// Each reason why it was not met, as a sentence.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub unmet: Vec<String>,
+    /// Each reason why it was not met. The JSON has their sentences.
+    #[serde(skip)]
+    pub unmet: Vec<Unmet>,
     /// The violated invariants, in the protocol's order.
     pub violated: Vec<Violated>,
     /// Seeds in which the simulator panicked.
@@ -64,8 +66,7 @@ pub struct SweepSummary {
     pub invariants: Vec<InvariantTally>,
     /// How often each fact was emitted, including zeros.
     pub milestones: BTreeMap<String, u64>,
-    /// What random settings may violate, with the seeds whose settings say so. Read it through
-    /// [`exemptions`](Self::exemptions).
+    /// What random settings may violate, with the seeds whose settings say so.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exempt: Vec<Exempt>,
     /// Expected facts that no seed reached.
@@ -88,15 +89,77 @@ pub struct SweepSummary {
     pub digest: String,
     /// Time measurements: the only nondeterministic part.
     pub timing: Timing,
+
+    /// The strict seeds of `--randomize`, which avoid the known limits.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub strict_seeds: u64,
+    /// The seeds with a failure that an exemption or the scenario itself excuses.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub excused_seeds: u64,
+    /// The seeds with random faults, but without a time limit for their recovery.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub unchecked_recoveries: u64,
+    /// The seeds with aimed faults: those of `--search` and `--randomize`.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub searched_seeds: u64,
+    /// The faults with a duration, in a scenario with random ones.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub lasting_faults: u64,
+    /// Those of them that began during another one.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub overlapping_faults: u64,
+    /// How often a running node became a leader after the first of them. `None` without leaders.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub new_leaders: Option<u64>,
+    /// The seeds in which a liveness property held only after its time limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub late: Option<Overdue>,
+    /// The seeds in which one never held, but no worst case is known, or a step ended the wait.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unrecovered: Option<Overdue>,
+    /// The first seed in which an invariant was suspended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_suspended: Option<SeedCause>,
+    /// For each invariant, the first seed in which it was undecided.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub first_undecided: BTreeMap<String, SeedCause>,
+    /// The fields of `expect` that no run has checked. `None` if runs cannot leave any out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unchecked_fields: Option<Vec<String>>,
+    /// The run with the seed of the file, if it has not passed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub own_run: Option<OwnRun>,
+    /// The first run of `expect.survives` that has not passed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fatal_loss: Option<OwnRun>,
+    /// Why the random faults of the file can't occur, if that is so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub why_no_faults: Option<String>,
+    /// The longest outage in any seed of a script.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub longest_outage: Option<LongestOutage>,
+    /// For each invariant, the first seed with an accepted violation that a setting has caused.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub weak_settings: BTreeMap<String, SeedCause>,
+    /// True for the test of a workload without faults, in which some operation must succeed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_success: bool,
+    /// The findings that have not failed their seeds.
+    #[serde(default, skip_serializing_if = "LetThrough::is_empty")]
+    pub let_through: LetThrough,
+    /// The same for the run with the seed of the file, which each shard repeats.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub own_let_through: Option<LetThrough>,
 }
 
 /// Whether an expectation is met, from the worst to the best.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Judgment {
     /// It is not met.
     NotMet,
     /// A budget was used up, seeds are missing, or no run was judged.
+    #[default]
     Undecided,
     /// It is met.
     Met,
@@ -124,6 +187,19 @@ pub struct Replayed {
     pub why: String,
     /// The command that replays it.
     pub command: String,
+    /// True if the run still violates its invariant, and has been accepted so.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_known_failure: bool,
+}
+
+impl Replayed {
+    /// The word for the result of a known failure.
+    pub const KNOWN_FAILURE: &'static str = "known failure";
+
+    /// The sign and the words of its result.
+    pub(crate) const fn words(&self) -> (char, &'static str) {
+        if self.is_known_failure { ('!', Self::KNOWN_FAILURE) } else { self.expectation.words() }
+    }
 }
 
 /// The replayed failure files of all sweeps.
@@ -132,7 +208,7 @@ pub fn replayed(sweeps: &[SweepSummary]) -> impl Iterator<Item = &Replayed> {
 }
 
 /// A half-open range of seeds, and how many of them were run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seeds {
     /// The first.
     #[serde(with = "as_text")]
@@ -169,15 +245,45 @@ pub struct Violated {
     pub expected: bool,
     /// The time of the violation in the first seed.
     pub at: String,
-    /// The message of the violation.
-    pub why: String,
+    /// The message of the violation. In the JSON, the cause follows it.
+    #[serde(rename = "why")]
+    pub message: String,
+    /// What has caused a violation that the scenario doesn't accept, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<Cause>,
     /// The failure file of the first seed, relative to the summary.
     pub failure: Option<String>,
     /// The command that runs the first seed.
     pub command: String,
 }
 
+/// The sentence about the cause of a violation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Cause {
+    /// The real system permits the violation.
+    KnownLimit(String),
+    /// Other values of some settings avoid it.
+    Setting(String),
+}
+
+impl Cause {
+    /// The sentence.
+    pub fn sentence(&self) -> &str {
+        let (Self::KnownLimit(sentence) | Self::Setting(sentence)) = self;
+        sentence
+    }
+}
+
 impl Violated {
+    /// The message, followed by the cause.
+    pub fn why(&self) -> String {
+        match &self.cause {
+            Some(cause) => format!("{}; {}", self.message, cause.sentence()),
+            None => self.message.clone(),
+        }
+    }
+
     /// False for a field of the expectation, which has no failure file.
     pub fn is_invariant(&self) -> bool {
         !self.invariant.starts_with("expect.")
@@ -307,11 +413,24 @@ pub struct Timing {
     pub cpu_s: Seconds,
     /// Seeds per second of elapsed time.
     pub seeds_per_second: u64,
-    /// The number of threads; 0 if all results were reused from an earlier sweep.
+    /// The number of threads that have run seeds.
     pub jobs: u64,
+    /// True if an earlier sweep of the same program had all the results.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_reused: bool,
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde calls it so")]
+const fn is_zero(count: &u64) -> bool {
+    *count == 0
 }
 
 impl SweepSummary {
+    /// The runs beside the sweep that have not passed: a loss of servers, and the file's own seed.
+    pub fn single_runs(&self) -> impl Iterator<Item = &OwnRun> {
+        self.fatal_loss.iter().chain(&self.own_run)
+    }
+
     /// The command that repeats the sweep.
     pub fn sweep_command(&self) -> String {
         let Self { scenario, system, seeds: Seeds { from, to, .. }, .. } = self;

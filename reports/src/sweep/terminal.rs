@@ -25,7 +25,7 @@ pub fn terminal(sweep: &SweepSummary, styled: bool) -> String {
     let range = format!("seeds {}..{}", seeds.from, seeds.to);
     line(&mut out, &format!("{} · {} · {word}", sweep.label(), translate(&range)));
     let (code, sign) = if sweep.is_undecided() { ("33", "?") } else { ("1;31", "✕") };
-    for sentence in &sweep.unmet {
+    for sentence in &sweep.unmet_sentences() {
         sentence_line(&mut out, &format!("  {} ", paint(code, sign, styled)), sentence);
     }
     for unmet in sweep.violated.iter().filter(|it| sweep.tally(&it.invariant).is_none()) {
@@ -114,7 +114,7 @@ fn violation_lines(out: &mut String, violation: &Violated, indent: &str) {
     let expected = if violation.expected { " (expected)" } else { "" };
     let first = format!("first in seed {} at {}{expected}:", violation.first_seed, violation.at);
     sentence_line(out, indent, &first);
-    sentence_line(out, indent, &violation.why);
+    sentence_line(out, indent, &violation.why());
     line(out, &format!("{indent}{}", as_called(&violation.command)));
     if let Some(file) = &violation.failure {
         line(out, &format!("{indent}{file}"));
@@ -130,7 +130,7 @@ fn numbers(out: &mut String, sweep: &SweepSummary) {
         let seeds = count(fault.seeds, "seed");
         format!("{}: {} injected, effective in {seeds}", fault.kind, fault.injected)
     });
-    let exempt = sweep.exemptions().map(|exempt| {
+    let exempt = sweep.exempt.iter().map(|exempt| {
         let Exempt { invariant, reason, seeds, violated } = exempt;
         format!("`{invariant}` in {}, violated in {violated}: {reason}", count(*seeds, "seed"))
     });
@@ -160,7 +160,7 @@ fn numbers(out: &mut String, sweep: &SweepSummary) {
 pub(super) fn effort(sweep: &SweepSummary) -> String {
     let timing = &sweep.timing;
     let seeds = count(sweep.seeds.run, "seed");
-    if sweep.is_reused() {
+    if sweep.timing.is_reused {
         return format!("{seeds}, reused from an earlier sweep; digest {}", sweep.digest);
     }
     format!(

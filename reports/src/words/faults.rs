@@ -41,7 +41,14 @@ fn is_wipe(event: &TraceEvent) -> bool {
 }
 
 pub(crate) fn is_drop_rule(step: &TraceEvent) -> bool {
-    let rule = Direct { action: FilterAction::Drop, kind: None, from: None, to: None, count: None };
+    let rule = Direct {
+        action: FilterAction::Drop,
+        kind: None,
+        from: None,
+        to: None,
+        count: None,
+        until: None,
+    };
     matches!(&step.what, EventKind::Step { did, .. } if did == Action::<()>::Direct(rule).kind())
 }
 

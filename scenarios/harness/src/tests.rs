@@ -159,18 +159,18 @@ fn same_seed_has_the_same_digest() {
 
 #[test]
 fn met_expectation_has_no_message() {
-    assert_eq!(run_once(&small(), None, 42).unmet, Vec::<String>::new());
+    assert_eq!(run_once(&small(), None, 42).unmet(), Vec::<String>::new());
 }
 
 #[test]
 fn violation_by_a_mutant_is_met_only_if_expected() {
     let variant = small().at_variant("liar").unwrap();
     assert_eq!(variant.label(), "small@liar");
-    assert_eq!(run_once(&variant, None, 42).unmet, Vec::<String>::new());
-    let caught = run_once(&small(), Some("denial"), 42).unmet;
+    assert_eq!(run_once(&variant, None, 42).unmet(), Vec::<String>::new());
+    let caught = run_once(&small(), Some("denial"), 42).unmet();
     assert_eq!(caught.len(), 1, "{caught:?}");
     assert!(caught[0].starts_with("`honesty` was violated at "), "{caught:?}");
-    let caught = run_once(&variant, Some("denial"), 42).unmet;
+    let caught = run_once(&variant, Some("denial"), 42).unmet();
     assert_eq!(caught.len(), 1, "the expectation of the scenario applies: {caught:?}");
 }
 
@@ -194,11 +194,11 @@ fn each_unmet_expectation_has_a_message() {
     ];
     for (words, expected) in cases {
         let scenario = small().with_sets(&[words]).unwrap();
-        let unmet = run_once(&scenario, None, 42).unmet;
+        let unmet = run_once(&scenario, None, 42).unmet();
         assert!(unmet.iter().any(|sentence| sentence == expected), "{words}: {unmet:?}");
     }
     let sets = ["steps.3.do={\"restart\": {\"node\": \"n1\"}}", "steps.3.may_miss=true"];
-    assert_eq!(run_once(&small().with_sets(&sets).unwrap(), None, 42).unmet, [""; 0]);
+    assert_eq!(run_once(&small().with_sets(&sets).unwrap(), None, 42).unmet(), [""; 0]);
 }
 
 #[test]
@@ -263,7 +263,7 @@ fn link_faults_in_files_take_effect() {
         );
         let scenario = small().with_sets(&[steps.as_str(), "expect={}"]).unwrap();
         let run = run_once(&scenario, None, 1);
-        assert_eq!(run.unmet, Vec::<String>::new(), "{fault}");
+        assert_eq!(run.unmet(), Vec::<String>::new(), "{fault}");
         let count = run.outcome.faults.iter().find(|count| count.kind == kind).unwrap();
         assert!(count.injected == 1 && count.effective > 0, "{fault}: {count:?}");
     }
@@ -273,7 +273,7 @@ fn link_faults_in_files_take_effect() {
 fn unsupported_corruption_does_not_take_effect() {
     let fault = r#"{"corrupt": {"rate": "100%", "mode": "mutate"}}"#;
     let scenario = small().with_sets(&[&format!("steps.3.do={fault}")]).unwrap();
-    let unmet = run_once(&scenario, None, 42).unmet;
+    let unmet = run_once(&scenario, None, 42).unmet();
     assert!(unmet.contains(&"the fault `corrupt` of `steps[3]` did not take effect".to_owned()));
 }
 
@@ -316,7 +316,7 @@ fn random_faults_may_have_no_effect() {
     let prepared = prepare(&scenario, "one", None).unwrap();
     for seed in 0..20 {
         let run = run(&prepared, seed, Recording::Nothing);
-        assert_eq!(run.unmet, Vec::<String>::new(), "seed {seed}");
+        assert_eq!(run.unmet(), Vec::<String>::new(), "seed {seed}");
         assert!(!run.outcome.faults.is_empty());
     }
 }
@@ -352,7 +352,7 @@ fn disk_faults_in_files_are_injected() {
     ];
     assert_eq!(injected, expected);
     // There were no writes that the fault could affect.
-    assert!(run.unmet.iter().any(|why| why.contains("`full-disk`")), "{:?}", run.unmet);
+    assert!(run.unmet().iter().any(|why| why.contains("`full-disk`")), "{:?}", run.unmet());
     let none = steps.replace("\"count\": 2", "\"count\": 0");
     let scenario = small().with_sets(&[none.as_str(), "expect={}"]).unwrap();
     let problem = prepare(&scenario, "one", None).map(|_| ()).unwrap_err();

@@ -1,9 +1,9 @@
-//! Converts the summary of a sweep from format 1.
+//! Reads the summaries of earlier releases. No other code gets a value from one of our sentences.
 
 use partitura::internal::file::{
     Named, OLD_PROTOCOLS, current_command, current_key, current_name, current_variant,
 };
-use reports::sweep::FORMAT;
+use reports::sweep::{Cause, FORMAT, Judgment, SweepSummary, Violated};
 use serde_json::{Value, json};
 use sim_engine::InvariantKind;
 
@@ -11,7 +11,34 @@ use crate::registry;
 
 pub(super) const OLD_FORMAT: &str = "partitura-sweep/1";
 
-/// The summary in the current format. Values of an unexpected type stay, for the parser to reject.
+/// The words with which the cause of a violation began. The last ones are those of 0.1.8.
+const CAUSES: [(&str, fn(String) -> Cause); 3] = [
+    ("; known limit: ", Cause::KnownLimit),
+    ("; caused by the `", Cause::Setting),
+    ("; given up by ", Cause::Setting),
+];
+
+/// Fills in the fields that a summary up to 0.1.9 only states in other ways.
+pub(super) fn complete(summary: &mut SweepSummary) {
+    summary.timing.is_reused |= summary.timing.jobs == 0 && summary.seeds.run > 0;
+
+    for replayed in summary.replayed.iter_mut().filter(|it| it.expectation == Judgment::Met) {
+        replayed.is_known_failure |= replayed.why.starts_with("known failure");
+    }
+    summary.violated.iter_mut().filter(|it| it.cause.is_none()).for_each(split_off_cause);
+}
+
+fn split_off_cause(violated: &mut Violated) {
+    for (start, cause) in CAUSES {
+        if let Some(end) = violated.message.rfind(start) {
+            let sentence = violated.message.split_off(end);
+            violated.cause = Some(cause(sentence.trim_start_matches("; ").to_owned()));
+            return;
+        }
+    }
+}
+
+/// Converts a summary of format 1. Values of an unexpected type stay, for the parser to reject.
 pub(super) fn upgrade(summary: Value) -> Value {
     let mut summary = convert(summary, &["summary"]);
     summary["format"] = json!(FORMAT);

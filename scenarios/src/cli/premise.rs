@@ -71,6 +71,7 @@ pub(super) fn withdraw(report: &mut Report) {
     let title = given("title=").unwrap_or_else(of_changes);
     report.lesson = given("lesson=").unwrap_or_default();
     report.title = title;
+    report.figure.result = None;
     for event in &mut report.trace.events {
         if let EventKind::Step { say, .. } = &mut event.what {
             *say = None;
@@ -103,7 +104,6 @@ const fn is_of_lesson(meaning: &Meaning) -> bool {
         Meaning::Decisive { .. }
             | Meaning::Labeled(_)
             | Meaning::Measures { .. }
-            | Meaning::Concludes(_)
             | Meaning::Asks(_)
     )
 }

@@ -7,8 +7,9 @@
 
 use std::time;
 
-use partitura::internal::run::{LAG_MS, UNSERVED_CHECKS};
-use sim_engine::{Action, Duration, Instant, NodeId, Outcome, Simulation, Spec, Trace, Trigger};
+use sim_engine::{
+    Action, Duration, Inconclusive, Instant, NodeId, Outcome, Simulation, Spec, Trace, Trigger,
+};
 
 use super::client::Client;
 use super::config::{Clock, servers};
@@ -86,11 +87,14 @@ pub(crate) fn drive(
     let results = results::text(&session, &outcome.history, &trace, clock);
     record::correct(&session, &mut outcome, &mut trace);
     if session.tally.unserved_checks > 0 {
-        outcome.measurements.counts.insert(UNSERVED_CHECKS, session.tally.unserved_checks);
+        outcome.measurements.counts.insert("unserved_checks", session.tally.unserved_checks);
+        outcome.inconclusive = Some(Inconclusive::Unserved);
     }
     let has_doubts = !session.tally.doubts.is_empty();
     if has_doubts && let Some(lag) = session.pace.lag {
-        outcome.measurements.counts.insert(LAG_MS, lag.as_millis().try_into().unwrap_or(u64::MAX));
+        let millis = lag.as_millis().try_into().unwrap_or(u64::MAX);
+        outcome.measurements.counts.insert("lag_ms", millis);
+        outcome.inconclusive = Some(Inconclusive::Lag(Duration::millis(millis)));
     }
     let logs = std::mem::take(&mut session.logs).into_iter();
     let logs = logs.map(|(id, log)| (trace.node_list.name(id).to_owned(), log));

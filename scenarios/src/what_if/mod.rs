@@ -167,7 +167,8 @@ fn prepare_first(file: &Value) -> Result<Prepared, Problem> {
 fn run_first(scenario: &Scenario) -> Result<(Prepared, Report), Problem> {
     let prepared = prepare(scenario, scenario.systems()[0], None)?;
     let report = recorded(&prepared, scenario.seed(), format!("partitura {FILE}"));
-    Ok((prepared, Report { unmet: Vec::new(), ..report }))
+    let findings = report.findings.iter().map(|it| it.clone().excused_if(true)).collect();
+    Ok((prepared, Report { findings, ..report }))
 }
 
 /// After the first added step, the captions of the scenario may be false. Removes them, and returns

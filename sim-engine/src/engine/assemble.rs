@@ -21,8 +21,8 @@ use crate::trace::{DigestHasher, MessageCounts, Sink, Stopped};
 
 impl<N: Node> Simulation<N> {
     /// Returns a run at time zero, whose history has room for `operation_count` operations.
-    pub(super) fn assemble(mut spec: Spec<N>, operation_count: usize) -> Self {
-        let options = spec.node_list.take_options();
+    pub(super) fn assemble(spec: Spec<N>, operation_count: usize) -> Self {
+        let options = spec.options;
         let checks = InvariantChecks::new(spec.invariants, &spec.config, &spec.node_list, &options);
 
         // Give each node its host, its disk and its random numbers.

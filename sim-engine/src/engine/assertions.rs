@@ -38,6 +38,7 @@ impl<N: Node> Simulation<N> {
             why,
             witness: vec![step],
             exemption: None,
+            limit: None,
         };
         self.invariants.failed_assertion = Some(record);
     }

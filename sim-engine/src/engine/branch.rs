@@ -53,6 +53,7 @@ impl BranchEnd {
             steps_without_effect: Vec::new(),
             history: History::default(),
             measurements: Measurements::default(),
+            inconclusive: None,
         }
     }
 }

@@ -97,17 +97,14 @@ impl<N: Node> Simulation<N> {
         let changes = self.meter.take_changes();
         let turmoil = self.meter.turmoil;
         let mut outcome = self.outcome(until, &leaders);
-        self.invariants.add_overtimes(&mut outcome);
         let shards = outcome.history.shards(&|key| {
             self.hosts.iter().find_map(|host| host.node.as_ref()?.shard_of(&self.config, key))
         });
-        let mut node_list = self.node_list.anonymous();
-        node_list.trace_notes.declared = self.sink.take_declared();
+        let declared = self.sink.take_declared();
         let internals = std::mem::take(&mut self.sink.internals).into();
         let two_leaders = leaders.overlaps;
         let omitted = self.sink.outline.take_omitted();
         let notes = RunNotes {
-            findings: Vec::new(),
             stall: self.stall,
             shards,
             changes,
@@ -118,11 +115,18 @@ impl<N: Node> Simulation<N> {
             omitted,
             internals,
         };
-        node_list.trace_notes.run = Some(Box::new(notes));
         let (events, forgotten) =
             std::mem::replace(&mut self.sink, Sink::new(Recording::Nothing)).into_parts();
         self.effects.drop_meanings();
-        let trace = Trace { node_list, lexicon: self.lexicon, end: self.now, events, forgotten };
+        let trace = Trace {
+            node_list: self.node_list.anonymous(),
+            lexicon: self.lexicon,
+            end: self.now,
+            events,
+            forgotten,
+            declared,
+            run: Some(Box::new(notes)),
+        };
         outcome.measurements.unavailable = outcome.longest_outage(&trace, &[]);
         (outcome, trace)
     }
@@ -135,6 +139,7 @@ impl<N: Node> Simulation<N> {
         let simulated = simulated(self.stopped, self.now, self.until);
         let overlaps = leaders.overlaps.iter().map(|time| time.end - time.start);
         Outcome {
+            inconclusive: None,
             seed: self.seed,
             digest: self.digest.digest(),
             events: self.events,

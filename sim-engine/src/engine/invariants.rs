@@ -6,15 +6,15 @@ use super::Simulation;
 use super::overtime::Overtime;
 use super::readers::Readers;
 use crate::id::{EventId, NodeId};
+use crate::protocol::Limit;
 use crate::protocol::invariants::{
     Bits, Delivery, Excuse, Invariant, Look, Moment, Phase, Reads, Recovery, Violation, known,
     there_is,
 };
-use crate::protocol::node::{
-    History, Meaning, Node, NodeList, OperationRecord, Payload, RunOptions,
-};
+use crate::protocol::node::{History, Meaning, Node, NodeList, OperationRecord, Payload};
+use crate::scenario::RunOptions;
 use crate::time::{Duration, Instant};
-use crate::trace::{EventKind, InvariantResult, Outcome, ViolationRecord};
+use crate::trace::{EventKind, InvariantResult, ViolationRecord};
 
 /// The maximum number of invariants of a run.
 const INVARIANTS_MAX: usize = 64;
@@ -31,8 +31,8 @@ pub(super) struct InvariantChecks<N: Node> {
     delivery_readers: Option<Readers>,
     /// For each node, the invariants that read its role.
     node_readers: Vec<u64>,
-    /// The exemptions that settings lead to. A known limit must not hide them.
-    reasons_of_settings: std::sync::Arc<[&'static str]>,
+    /// The known limits and the weak settings that can excuse a violation.
+    limits: std::sync::Arc<[Limit]>,
     /// The invariants that a loss of synced writes suspends.
     rely_on_disks: &'static [&'static str],
     /// The first such loss, as the reason for the suspension.
@@ -84,7 +84,7 @@ impl<N: Node> InvariantChecks<N> {
             node_readers,
             disk_loss: None,
             rely_on_disks: options.rely_on_disks,
-            reasons_of_settings: options.reasons_of_settings.clone(),
+            limits: options.limits.clone(),
             retired: None,
             overtime: Overtime::default(),
             failed_assertion: None,
@@ -104,7 +104,7 @@ impl<N: Node> InvariantChecks<N> {
             node_readers: self.node_readers.clone(),
             disk_loss: self.disk_loss.clone(),
             rely_on_disks: self.rely_on_disks,
-            reasons_of_settings: self.reasons_of_settings.clone(),
+            limits: self.limits.clone(),
             retired: self.retired,
             overtime: self.overtime.clone(),
             failed_assertion: self.failed_assertion.clone(),
@@ -170,16 +170,19 @@ impl<N: Node> InvariantChecks<N> {
         event: EventId,
         violation: Violation,
     ) -> bool {
+        // An invariant refers to a limit by its reason. From here on, the name identifies it.
+        let limit = self.limits.iter().find(|limit| Some(limit.reason) == violation.exemption);
+        let limit = limit.map(|limit| limit.name);
+
         if violation.exemption.is_none() {
             self.readers.remove(index);
-        } else if let Some(earlier) = &self.violated[index] {
-            let is_of_setting = |exemption: Option<&'static str>| {
-                exemption.is_some_and(|reason| self.reasons_of_settings.contains(&reason))
-            };
-            if is_of_setting(earlier.exemption) || !is_of_setting(violation.exemption) {
-                return false;
-            }
+        } else if let Some(earlier) = &self.violated[index]
+            // A known limit must not hide a weak setting.
+            && (self.is_of_setting(earlier.limit) || !self.is_of_setting(limit))
+        {
+            return false;
         }
+
         let Violation { why, witness, exemption } = violation;
         let meanings = self.invariants[index].meanings();
         let earlier = meanings.iter().find_map(|meaning| {
@@ -187,8 +190,13 @@ impl<N: Node> InvariantChecks<N> {
         });
         // The judge recognizes a violation of the epilogue by its time, so that isn't moved.
         let at = earlier.filter(|_| self.retired.is_none()).map_or(at, |earlier| earlier.min(at));
-        self.violated[index] = Some(ViolationRecord { at, event, why, witness, exemption });
+        self.violated[index] = Some(ViolationRecord { at, event, why, witness, exemption, limit });
         true
+    }
+
+    /// Returns `true` if other values of the settings avoid the limit with this name.
+    fn is_of_setting(&self, name: Option<&str>) -> bool {
+        self.limits.iter().any(|limit| Some(limit.name) == name && !limit.settings.is_empty())
     }
 
     /// Applies `check` to every invariant that is still checked. Returns those now violated.
@@ -263,13 +271,6 @@ impl<N: Node> InvariantChecks<N> {
         result
     }
 
-    /// Adds what [`Outcome::overtime`] returns.
-    pub(super) fn add_overtimes(&self, outcome: &mut Outcome) {
-        for (index, length) in self.overtime.lengths() {
-            outcome.set_overtime(self.invariants[index].name(), length);
-        }
-    }
-
     /// Dates a violation that the end of the run has found by the operation that completes it.
     pub(super) fn date_by_history(&mut self, index: usize, history: &History) {
         let Some(violation) = &mut self.violated[index] else { return };
@@ -329,6 +330,7 @@ impl<N: Node> InvariantChecks<N> {
                 violation: self.violated[index].clone(),
                 suspended: self.suspension_reason(invariant.as_ref()),
                 is_undecided: invariant.is_undecided(),
+                overtime: None,
             };
             self.overtime.correct(index, &mut result);
             results.push(result);
@@ -340,6 +342,7 @@ impl<N: Node> InvariantChecks<N> {
                 violation: self.failed_assertion.clone(),
                 suspended: None,
                 is_undecided: false,
+                overtime: None,
             });
         }
         results

@@ -115,18 +115,14 @@ impl Overtime {
         }
     }
 
-    /// Takes the verdict from an invariant whose last check has failed with an excuse.
+    /// Adds the overtime to a result, and removes its verdict if the last check had an excuse.
     pub(super) fn correct(&self, index: usize, result: &mut InvariantResult) {
         let Some(failure) = self.failures.get(&index) else { return };
+        result.overtime = Some(failure.length);
         if failure.state != State::Late && result.violation.is_none() {
             result.suspended = Some(failure.why.clone());
             result.is_undecided |= failure.state == State::Unrecovered;
         }
-    }
-
-    /// The length of the recovery at the last check of each invariant that had an excuse.
-    pub(super) fn lengths(&self) -> impl Iterator<Item = (usize, Duration)> {
-        self.failures.iter().map(|(index, failure)| (*index, failure.length))
     }
 }
 

@@ -103,10 +103,6 @@ pub trait Protocol {
     const LIMITS: &'static [Limit] = &[];
     /// The operations and commands that a wide search adds.
     const EXTRAS: Extras = Extras::NONE;
-    /// Pairs of a setting and a value that a released `Config` has no room for. Nodes find out
-    /// whether a scenario has chosen one with [`NodeList::has_added_value`].
-    #[doc(hidden)]
-    const ADDED_VALUES: &'static [(&'static str, &'static str)] = &[];
     /// The options of the real system.
     const SPELLINGS: Spellings = Spellings::NONE;
     /// Whether nodes remember the [addresses](NodeList::address) of others, so that a restart with

@@ -27,12 +27,16 @@
 
 mod chaos;
 pub mod faults;
+mod run_options;
 mod selector;
 mod spec;
 mod steps;
 
 pub use crate::protocol::node::PlannedOperation;
 pub use chaos::{Chaos, KindOptions, Rate};
+pub use run_options::RunOptions;
 pub use selector::{Selector, nodes_named};
 pub use spec::Spec;
-pub use steps::{Action, Condition, Direct, Occurrence, Release, Repeat, Step, Trigger};
+pub use steps::{
+    Action, Condition, Direct, Occurrence, Release, Repeat, Step, TimerLimit, Trigger,
+};

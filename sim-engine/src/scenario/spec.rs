@@ -1,5 +1,6 @@
 //! The specification of a run.
 
+use super::run_options::RunOptions;
 use super::steps::Step;
 use crate::conditions::{Delay, DiskSpec, Link};
 use crate::id::NodeId;
@@ -45,6 +46,8 @@ pub struct Spec<N: Node> {
     pub events_max: u64,
     /// What is recorded.
     pub recording: Recording,
+    /// The remaining options.
+    pub options: RunOptions,
 }
 
 impl<N: Node> Spec<N> {
@@ -74,6 +77,7 @@ impl<N: Node> Spec<N> {
             until: Instant::ZERO + length,
             events_max: u64::MAX,
             recording: Recording::Nothing,
+            options: RunOptions::default(),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::selector::Selector;
 use crate::network::FilterAction;
-use crate::protocol::node::Operation;
+use crate::protocol::node::{HoldUntil, Interception, Operation, Span};
 use crate::scenario::faults::Fault;
 use crate::time::{Duration, Instant};
 
@@ -11,6 +11,8 @@ use crate::time::{Duration, Instant};
 pub struct Step<A> {
     /// The event or time that starts the step.
     pub trigger: Trigger,
+    /// The time at which the step stops waiting for its condition.
+    pub waits_until: Option<Instant>,
     /// The delay after the trigger.
     pub after: Duration,
     /// Names for the nodes that a selector matches when the step is executed.
@@ -26,6 +28,8 @@ pub struct Step<A> {
     pub say: Option<String>,
     /// Whether the step may have no effect.
     pub may_miss: bool,
+    /// Whether a `restart` gives its nodes new addresses.
+    pub changes_addresses: bool,
 }
 
 /// The repetition of a step. The next step follows the last execution.
@@ -42,6 +46,7 @@ impl<A> Step<A> {
     pub fn at(at: Instant, action: Action<A>) -> Self {
         Self {
             trigger: Trigger::At(at),
+            waits_until: None,
             after: Duration::ZERO,
             bind: Vec::new(),
             action,
@@ -49,6 +54,7 @@ impl<A> Step<A> {
             repeat: None,
             say: None,
             may_miss: false,
+            changes_addresses: false,
         }
     }
 }
@@ -126,8 +132,21 @@ pub enum Action<A> {
         /// The nodes.
         nodes: Selector,
     },
+    /// Shortens a timer of all nodes from now on.
+    Shorten(TimerLimit),
+    /// Injects a fault at one exact input of a node.
+    Intercept(Interception),
     /// Takes a snapshot of all nodes for the figure.
     Mark,
+}
+
+/// The limit for all timers with one name.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TimerLimit {
+    /// The name of the timer.
+    pub timer: String,
+    /// A timer that would last longer than this span lasts that long instead.
+    pub span: Span,
 }
 
 /// A rule for matching messages.
@@ -143,6 +162,8 @@ pub struct Direct {
     pub to: Option<Selector>,
     /// The number of messages; unlimited if `None`.
     pub count: Option<u32>,
+    /// The change that releases a held message. Without one, only a step releases it.
+    pub until: Option<HoldUntil>,
 }
 
 /// Selects held messages and releases them.
@@ -175,6 +196,8 @@ impl<A> Action<A> {
             Self::Release(_) => "release",
             Self::Fire { .. } => "fire",
             Self::Start { .. } => "start",
+            Self::Shorten(_) => "shorten",
+            Self::Intercept(_) => "intercept",
             Self::Mark => "mark",
         }
     }

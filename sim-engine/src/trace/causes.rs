@@ -238,7 +238,7 @@ mod tests {
         ];
         let lexicon = Lexicon { epoch: "epoch", epoch_sign: "E", cells: "Slots" };
         let end = Instant::from_nanos(9);
-        Trace { node_list: NodeList::default(), lexicon, end, events, forgotten: 0 }
+        Trace::new(NodeList::default(), lexicon, end, events)
     }
 
     #[test]

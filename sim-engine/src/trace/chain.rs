@@ -313,7 +313,7 @@ mod tests {
         let last = events[events.len() - 1].id;
         let lexicon = Lexicon { epoch: "epoch", epoch_sign: "E", cells: "Slots" };
         let end = Instant::from_nanos(9_999);
-        let trace = Trace { node_list: NodeList::default(), lexicon, end, events, forgotten: 0 };
+        let trace = Trace::new(NodeList::default(), lexicon, end, events);
         Chain::of(&trace, &CauseGraph::of(&trace), last)
     }
 

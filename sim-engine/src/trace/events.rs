@@ -2,7 +2,8 @@
 
 use crate::id::{EventId, NodeId, OpId};
 use crate::protocol::node::{
-    Disconnection, Ending, FactView, Lexicon, LinkView, NodeList, NodeView, Operation, Standing,
+    Declared, Disconnection, Ending, FactView, Lexicon, LinkView, NodeList, NodeView, Operation,
+    RunNotes, Standing,
 };
 use crate::time::{Duration, Instant};
 
@@ -19,6 +20,30 @@ pub struct Trace {
     pub events: Vec<TraceEvent>,
     /// The number of earlier events that a bounded recording has discarded.
     pub forgotten: u64,
+    /// The meanings of the events.
+    pub(crate) declared: Declared,
+    /// What measurements need, whatever was recorded. `None` in a trace that a caller has built.
+    pub(crate) run: Option<Box<RunNotes>>,
+}
+
+impl Trace {
+    /// Creates a trace of these events, which have no meanings yet.
+    pub fn new(
+        node_list: NodeList<()>,
+        lexicon: Lexicon,
+        end: Instant,
+        events: Vec<TraceEvent>,
+    ) -> Self {
+        Self {
+            node_list,
+            lexicon,
+            end,
+            events,
+            forgotten: 0,
+            declared: Declared::default(),
+            run: None,
+        }
+    }
 }
 
 /// An event of a run.

@@ -23,11 +23,8 @@ impl Trace {
     /// | `Violated` | [`Invariant::meanings`](crate::Invariant::meanings) |
     /// | `FaultBegan`, `FaultEnded` | the engine |
     /// | [`Step`](EventKind::Step) | the scenario |
-    ///
-    /// The meanings are stored in [`node_list`](Self::node_list): a trace that is built from the
-    /// parts of another one keeps them if it takes that list.
     pub fn meanings(&self, event: &TraceEvent) -> &[Meaning] {
-        self.node_list.trace_notes.declared.get(event.subject())
+        self.declared.get(event.subject())
     }
 
     /// Replaces the meanings of the event at this index of [`events`](Self::events).
@@ -38,13 +35,8 @@ impl Trace {
     ///
     /// let what = EventKind::TimerFired { timer: "next-order", waited: Duration::millis(5) };
     /// let event = TraceEvent { id: EventId(1), at: Instant::ZERO, node: None, cause: None, what };
-    /// let mut trace = Trace {
-    ///     node_list: NodeList::default(),
-    ///     lexicon: Lexicon { epoch: "term", epoch_sign: "T", cells: "Logs" },
-    ///     end: Instant::ZERO,
-    ///     events: vec![event],
-    ///     forgotten: 0,
-    /// };
+    /// let lexicon = Lexicon { epoch: "term", epoch_sign: "T", cells: "Logs" };
+    /// let mut trace = Trace::new(NodeList::default(), lexicon, Instant::ZERO, vec![event]);
     /// trace.declare(0, vec![Meaning::Workload]);
     /// assert_eq!(trace.meanings(&trace.events[0]), [Meaning::Workload]);
     /// ```
@@ -53,6 +45,6 @@ impl Trace {
     ///
     /// Panics if there is no event at this index.
     pub fn declare(&mut self, index: usize, meanings: Vec<Meaning>) {
-        self.node_list.trace_notes.declared.set(self.events[index].subject(), meanings);
+        self.declared.set(self.events[index].subject(), meanings);
     }
 }

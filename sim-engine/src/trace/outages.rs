@@ -15,7 +15,7 @@ impl Outcome {
     /// latency that counts as a stall, and the shards of the keys, whatever was recorded.
     pub fn outages(&self, trace: &Trace, refusals: &[&str]) -> Vec<Outage> {
         let end = Instant::ZERO + self.simulated;
-        match &trace.node_list.trace_notes.run {
+        match &trace.run {
             Some(run) => self.history_of(trace).outages_of_run(end.max(run.until), refusals, run),
             None => self.history.outages(end, STALL, refusals),
         }
@@ -36,27 +36,17 @@ impl Outcome {
 impl Trace {
     /// Returns how hard the faults were, whatever was recorded.
     pub fn turmoil(&self) -> Turmoil {
-        self.node_list.trace_notes.run.as_ref().map(|notes| notes.turmoil).unwrap_or_default()
+        self.run.as_ref().map(|notes| notes.turmoil).unwrap_or_default()
     }
 
     /// Returns what happened in the epilogue, if the run had one.
     pub fn epilogue(&self) -> Option<&EpilogueNotes> {
-        self.node_list.trace_notes.run.as_ref()?.epilogue.as_ref()
-    }
-
-    /// Returns the findings of the judge; none if the run was not judged.
-    pub fn findings(&self) -> &[crate::verdict::Finding] {
-        self.node_list.trace_notes.run.as_ref().map_or(&[], |notes| &notes.findings)
-    }
-
-    /// Stores the findings of the judge.
-    pub fn set_findings(&mut self, findings: Vec<crate::verdict::Finding>) {
-        self.node_list.trace_notes.run.get_or_insert_default().findings = findings;
+        self.run.as_ref()?.epilogue.as_ref()
     }
 
     /// Returns the periods that [`Measurements::two_leaders`](crate::Measurements::two_leaders)
     /// adds up; `None` for a trace that no run has recorded.
     pub fn two_leaders(&self) -> Option<&[Range<Instant>]> {
-        Some(&self.node_list.trace_notes.run.as_ref()?.two_leaders)
+        Some(&self.run.as_ref()?.two_leaders)
     }
 }

@@ -37,6 +37,17 @@ pub struct Outcome {
     pub history: History,
     /// Durations and counts.
     pub measurements: Measurements,
+    /// Why the checks of external programs are undecided. Their driver sets this.
+    pub inconclusive: Option<Inconclusive>,
+}
+
+/// The reason why a run of external programs can't decide an invariant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Inconclusive {
+    /// The programs had to wait this long for the simulator.
+    Lag(Duration),
+    /// None of the requests that a check needs has succeeded.
+    Unserved,
 }
 
 /// The reason why a run ended.
@@ -78,6 +89,9 @@ pub struct InvariantResult {
     pub suspended: Option<String>,
     /// Whether the check ran out of budget before it reached a verdict.
     pub is_undecided: bool,
+    /// The length of the recovery at the last check of a liveness property that has failed at the
+    /// time limit, but had an [`Excuse`](crate::Excuse). If the property held, it was late.
+    pub overtime: Option<Duration>,
 }
 
 /// A violated invariant in an outcome.
@@ -93,6 +107,8 @@ pub struct ViolationRecord {
     pub witness: Vec<EventId>,
     /// The reason and its source, if the real system permits this particular violation.
     pub exemption: Option<&'static str>,
+    /// The name of the declared [`Limit`](crate::Limit) with that reason, if there is one.
+    pub limit: Option<&'static str>,
 }
 
 /// The status of an invariant.
@@ -114,7 +130,7 @@ impl Outcome {
     /// Returns the properties that held only after the time limit, with their overtimes.
     pub fn late(&self) -> impl Iterator<Item = (&'static str, Duration)> {
         let held = self.invariants.iter().filter(|result| result.status() == Status::Held);
-        held.filter_map(|result| Some((result.name, self.overtime(result.name)?)))
+        held.filter_map(|result| Some((result.name, result.overtime?)))
     }
 
     /// Returns the panic in the step of a node that has ended the run.
@@ -180,8 +196,7 @@ pub struct Measurements {
     pub unavailable: Duration,
     /// The number of forced writes.
     pub forced_writes: u64,
-    /// The durations measured by facts of the protocol, by name. Under the name of a liveness
-    /// property is its [overtime](Outcome::overtime).
+    /// The durations measured by facts of the protocol, by name.
     pub spans: BTreeMap<&'static str, Duration>,
     /// The numbers measured by invariants of the protocol, by name.
     pub counts: BTreeMap<&'static str, u64>,

@@ -76,13 +76,13 @@ impl Trace {
     /// Returns the periods of a long run of which only an outline was recorded, in order. They lack
     /// messages, timers, writes, snapshots and frequent facts.
     pub fn outlined(&self) -> &[Range<Instant>] {
-        self.node_list.trace_notes.run.as_ref().map_or(&[], |notes| &notes.omitted.periods)
+        self.run.as_ref().map_or(&[], |notes| &notes.omitted.periods)
     }
 
     /// Returns `false` for a fact of which an outline lacks others with the same name.
     pub fn has_all_like(&self, event: &TraceEvent) -> bool {
         let EventKind::Fact(fact) = &event.what else { return true };
-        let notes = self.node_list.trace_notes.run.as_ref();
+        let notes = self.run.as_ref();
         notes.is_none_or(|notes| !notes.omitted.facts.contains(&fact.name))
     }
 }

@@ -17,7 +17,7 @@ const LAYERS: [(&str, &str); 5] = [
     ),
     (
         "reports/src",
-        "sort first_difference program lang times script figure_options findings svg preset report sample \
+        "sort first_difference program lang times figure_options findings svg preset report sample \
          words proof story timeline proof/outage measure \
          comparison charts sweep history figure/distances figure/choose figure/layout \
          figure/marks figure/tables figure/concepts figure/draw figure why player formats",

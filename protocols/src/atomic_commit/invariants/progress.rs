@@ -11,8 +11,7 @@ use sim_engine::{
 };
 
 use super::decision_time;
-use crate::atomic_commit::config::LATE_NOTICE;
-use crate::atomic_commit::config::{Config, Phases};
+use crate::atomic_commit::config::{Config, Phases, RestartNotice};
 use crate::atomic_commit::evidence::participant;
 use crate::atomic_commit::message::RESTARTED;
 use crate::atomic_commit::roles::CommitRole;
@@ -143,7 +142,7 @@ fn can_lack_funds(recovery: &Recovery<'_>, record: &OperationRecord) -> bool {
     least < amount
 }
 
-/// Returns `true` if a coordinator has restarted since the operation began. With `LATE_NOTICE`, an
+/// Returns `true` if a coordinator has restarted since the operation began. With `by-reply`, an
 /// earlier restart also counts, unless another outcome must have told the client of it.
 fn is_first_after_restart(recovery: &Recovery<'_>, record: &OperationRecord) -> bool {
     let has_outcome = |other: &&OperationRecord| {
@@ -161,7 +160,10 @@ fn is_first_after_restart(recovery: &Recovery<'_>, record: &OperationRecord) -> 
         .map(|other| other.invoked_at)
         .filter(|at| !nodes.has_restarted(record.client, *at))
         .unwrap_or(Instant::ZERO);
-    let informed = if nodes.has_added_value(LATE_NOTICE) { informed } else { record.invoked_at };
+    let informed = match recovery.config().restart_notice {
+        RestartNotice::ByReply => informed,
+        RestartNotice::OnConnect => record.invoked_at,
+    };
 
     nodes.iter().any(|(id, node_spec)| {
         matches!(node_spec.role, CommitRole::Coordinator(_)) && nodes.has_restarted(id, informed)

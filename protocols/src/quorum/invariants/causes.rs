@@ -11,7 +11,7 @@ use sim_engine::{Delivery, End, Instant, Invariant, Key, Look, Violation};
 use super::transcript::{Access, Transcript};
 use crate::kit::{forward, to_u64};
 use crate::quorum::QuorumNode;
-use crate::quorum::config::{BLOCKING_REPAIR, QuorumConfig, Quorums, Reads, Versions};
+use crate::quorum::config::{QuorumConfig, Quorums, Reads, Versions};
 use crate::quorum::known_limits;
 use crate::quorum::roles::{QuorumRole, replicas};
 use crate::quorum::state::Version;
@@ -125,7 +125,7 @@ fn cause_of_inversion(
     if to_u64(earlier.holders.len()) >= quorums.write {
         return Some(known_limits::NO_OVERLAP.reason);
     }
-    if end.node_list().has_added_value(BLOCKING_REPAIR) {
+    if config.reads == Reads::BlockingRepair {
         return (to_u64(earlier.holders.len()) >= quorums.read)
             .then_some(known_limits::SMALL_REPAIR.reason);
     }

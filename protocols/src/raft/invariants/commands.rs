@@ -63,7 +63,7 @@ impl<'a> Request<'a> {
                 voters.chain(learners).chain(removed).collect()
             }
             Admin::Leave {} => Vec::new(),
-            Admin::Transfer { .. } | Admin::Snapshot {} => return None,
+            Admin::Transfer { .. } | Admin::Snapshot {} | Admin::ForceNewCluster => return None,
         };
         let mut moves = Vec::new();
         for (name, place) in named {

@@ -37,7 +37,8 @@ impl Server {
             | Message::ReadIndex(_)
             | Message::ReadIndexReply { .. }
             | Message::ClientRequest { .. }
-            | Message::ClientReply { .. } => return false,
+            | Message::ClientReply { .. }
+            | Message::MemberRemoved => return false,
         };
         let own_term = self.durable.term;
         if term < own_term {

@@ -6,7 +6,7 @@ use sim_engine::{Duration, NodeId};
 use super::{Cx, Out, Role, Server};
 use crate::raft::admin::Admin;
 use crate::raft::facts::{EtcdFact, Fact};
-use crate::raft::message::{Message, VoteReply};
+use crate::raft::message::Message;
 use crate::raft::mutants::ALWAYS_UNHEALTHY;
 use crate::raft::state::Membership;
 
@@ -65,6 +65,7 @@ impl Server {
             Admin::AddVoter { .. }
             | Admin::AddLearner { .. }
             | Admin::Remove { .. }
+            | Admin::ForceNewCluster
             | Admin::Transfer { .. }
             | Admin::Snapshot {} => Ok(()),
         }
@@ -97,7 +98,7 @@ impl Server {
             return false;
         }
 
-        if let Message::RequestVoteReply(VoteReply::REMOVED) = message {
+        if matches!(message, Message::MemberRemoved) {
             if cx.node_list().wipes(self.id) == 0 {
                 out.emit_now(Fact::Etcd(EtcdFact::MemberRemoved));
                 out.halt();
@@ -113,7 +114,7 @@ impl Server {
         // A change that is not applied yet may add the sender.
         let is_settled = self.configs.latest().0 <= self.applied;
         if is_outsider && is_settled && cx.node_list().wipes(from) == 0 {
-            out.send(from, Message::RequestVoteReply(VoteReply::REMOVED));
+            out.send(from, Message::MemberRemoved);
         }
         is_outsider
     }

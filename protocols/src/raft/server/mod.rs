@@ -273,6 +273,8 @@ impl Server {
         }
         match message {
             Message::RequestVote(request) => self.on_request_vote(cx, from, request, out),
+            // Only etcd sends this, and its check of the membership has handled it.
+            Message::MemberRemoved => {}
             Message::RequestVoteReply(vote) => self.on_vote_reply(cx, from, vote, out),
             Message::PreVote(request) => self.on_pre_vote(cx, from, request, out),
             Message::PreVoteReply(vote) => self.on_pre_vote_reply(cx, from, vote, out),

@@ -172,9 +172,6 @@ impl Server {
         admin: &Admin,
         out: &mut Out,
     ) -> Result<(), &'static str> {
-        if admin.forces_new_cluster() {
-            return self.force_new_cluster(cx, out);
-        }
         if cx.config().etcd_server && matches!(self.role, Role::Leader(_)) {
             self.check_change(cx, admin)?;
         }
@@ -188,6 +185,7 @@ impl Server {
         let all =
             |names: &[String]| names.iter().map(|name| find(name)).collect::<Result<Vec<_>, _>>();
         match admin {
+            Admin::ForceNewCluster => self.force_new_cluster(cx, out),
             Admin::Snapshot {} => {
                 self.take_snapshot(cx, out);
                 Ok(())

@@ -13,7 +13,7 @@ pub(crate) fn no_invariant_misses_a_step<P: Compiled>(
 ) {
     let as_declared = spec();
     let mut every_step = spec();
-    every_step.node_list.options_mut().checks_every_step = true;
+    every_step.options.checks_every_step = true;
     let [as_declared, every_step] =
         [as_declared, every_step].map(|spec| results(P::execute(spec, None).0));
     assert_eq!(as_declared, every_step, "{context:?}");

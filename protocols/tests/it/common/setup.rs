@@ -232,6 +232,7 @@ fn late_acks(at: Instant, setup: &ChaosSetup, rng: &mut Rng) -> [Step<Admin>; 4]
         from: None,
         to: Some(Selector::Leader),
         count: Some(1),
+        until: None,
     };
     let client = u16::try_from(rng.below(3)).expect("below three");
     let client = NodeId::new(setup.servers + client);

@@ -13,8 +13,8 @@ use sim_engine::{
 use super::lens::becomes;
 use super::rounds::{Round, SCORE_HIGH, SCORE_MIN};
 use super::{Chosen, is_open, lesson};
+use crate::figure_options::Script;
 use crate::preset::Detail;
-use crate::script::Script;
 use crate::story::{EventMap, Fate, Message, Scene, Sign, Story};
 
 /// How far back the causes of an event are followed.
@@ -260,7 +260,14 @@ fn dropped_by_step(scene: &Scene<'_>, round: &Round) -> Option<Instant> {
     round.all(scene).find(|it| matches!(it.fate, Fate::Lost { why: DropCause::Directed, .. }))?;
 
     // `steps_with` only compares the kind of action, so the rule's fields don't matter.
-    let rule = Direct { action: FilterAction::Drop, kind: None, from: None, to: None, count: None };
+    let rule = Direct {
+        action: FilterAction::Drop,
+        kind: None,
+        from: None,
+        to: None,
+        count: None,
+        until: None,
+    };
     let times = scene.steps_with(&Action::Direct(rule)).map(|step| step.at);
     times.take_while(|at| *at <= round.at).last()
 }

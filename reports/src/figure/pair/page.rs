@@ -178,7 +178,7 @@ fn verdict(report: &Report, run: usize) -> (char, String) {
     if !violated.is_empty() {
         return ('✕', format!("Run {run} violates {}.", words::and_list(&violated)));
     }
-    if let Some(why) = report.unmet.first() {
+    if let Some(why) = report.unmet().first() {
         return ('✕', format!("Run {run} is not as expected: {}.", why.replace('`', "")));
     }
 

@@ -73,9 +73,9 @@ fn heading(judgment: Judgment, name: &str) -> String {
 }
 
 fn replay(replayed: &Replayed) -> String {
-    let Replayed { file, expectation, why, command } = replayed;
+    let Replayed { file, expectation, why, command, .. } = replayed;
     let body = [paragraph(why), paragraph(&format!("`{command}`"))];
-    if replayed.is_known_failure() {
+    if replayed.is_known_failure {
         let heading = format!("<h2 class=\"undecided\">! {}: known failure</h2>", escaped(file));
         return details(&heading, true, &body);
     }
@@ -92,7 +92,7 @@ fn section(
     let (_, class) = sweep.expectation.words();
     let mut heading = heading(sweep.expectation, &sweep.label());
     let seeds = count(sweep.seeds.run, "seed");
-    let cost = if sweep.is_reused() {
+    let cost = if sweep.timing.is_reused {
         format!("{seeds}, reused from an earlier sweep")
     } else {
         let threads = count(timing.jobs, "thread");
@@ -100,10 +100,13 @@ fn section(
     };
     let mut parts = vec![paragraph(&format!("{cost}: `{}`", sweep.sweep_command()))];
     parts.extend(
-        sweep.unmet.iter().map(|why| format!("<p class=\"{class}\">{}</p>", sentences(why))),
+        sweep
+            .unmet_sentences()
+            .iter()
+            .map(|why| format!("<p class=\"{class}\">{}</p>", sentences(why))),
     );
     parts.extend(sweep.notes().iter().map(|note| paragraph(&format!("Note: {note}"))));
-    parts.extend(sweep.let_through().translated_clauses().iter().map(|remark| paragraph(remark)));
+    parts.extend(sweep.remarks().translated_clauses().iter().map(|remark| paragraph(remark)));
     parts.extend(sweep.aborted().map(|it| paragraph(&format!("`{}`: {}", it.command, it.message))));
     if !baseline.is_empty() {
         let (comparison, is_worse) = baseline::comparison(sweep, baseline);
@@ -133,10 +136,10 @@ fn section(
 /// What the sweep does not check: exempt invariants, and facts that no node emitted.
 fn gaps(sweep: &SweepSummary) -> Vec<String> {
     let mut parts = Vec::new();
-    if sweep.exemptions().next().is_some() {
+    if !sweep.exempt.is_empty() {
         parts.push(subheading("Violations that random settings allow"));
     }
-    for Exempt { invariant, reason, seeds, violated } in sweep.exemptions() {
+    for Exempt { invariant, reason, seeds, violated } in &sweep.exempt {
         let seeds = count(*seeds, "seed");
         parts.push(paragraph(&format!(
             "`{invariant}`, violated in {violated} of {seeds}: {reason}"

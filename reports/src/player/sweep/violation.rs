@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::html::{details, paragraph, rate, sentences, subheading, table};
 use crate::player::page::{escaped, translated};
-use crate::sweep::{FaultEffect, InvariantTally, Seconds, SweepSummary, Violated, count};
+use crate::sweep::{Cause, FaultEffect, InvariantTally, Seconds, SweepSummary, Violated, count};
 
 /// The run whose figure is shown.
 #[derive(Clone, Debug)]
@@ -23,7 +23,8 @@ pub(super) fn card(
     shown: Option<&ShownFailure>,
     is_open: bool,
 ) -> String {
-    let Violated { invariant, first_seed, at, why, command, .. } = violated;
+    let Violated { invariant, first_seed, at, command, .. } = violated;
+    let why = violated.why();
     let seeds = count(violated.seeds, "seed");
     let expected = match (violated.expected, sweep.expect.violates.contains(invariant)) {
         (false, _) => "",
@@ -35,9 +36,9 @@ pub(super) fn card(
         paragraph(&time_to_find(sweep, violated)),
     ];
     // The message of a run that is shown lacks it.
-    parts.extend(shown.and(violated.cause()).map(|cause| match violated.known_limit() {
-        Some(limit) => paragraph(&format!("It is a {limit}.")),
-        None => paragraph(&format!("It is {cause}.")),
+    parts.extend(shown.and(violated.cause.as_ref()).map(|cause| match cause {
+        Cause::KnownLimit(limit) => paragraph(&format!("It is a {limit}.")),
+        Cause::Setting(cause) => paragraph(&format!("It is {cause}.")),
     }));
     parts.extend(sweep.tally(invariant).map(|invariant| faults(sweep, invariant)));
     parts.push(

@@ -3,10 +3,11 @@
 mod claim;
 mod plot;
 
-use sim_engine::{Meaning, NodeId};
+use sim_engine::NodeId;
 
 use self::claim::Claim;
 use self::plot::{Band, NAME_WIDTH_MAX, Plot};
+use crate::figure_options::ShownOutage;
 use crate::lang::fragment;
 use crate::preset::{Preset, SLIDE};
 use crate::report::Report;
@@ -28,13 +29,9 @@ pub(crate) fn pictures(report: &Report, preset: Preset) -> Option<Vec<String>> {
     if report.subject.is_some() {
         return None;
     }
-    let mut meanings = report.trace.meanings(report.trace.events.first()?).iter();
-    let (client, hosts) = meanings.find_map(|meaning| match meaning {
-        Meaning::ShowsOutage { client, hosts } => Some((*client, hosts)),
-        _ => None,
-    })?;
+    let ShownOutage { client, hosts } = report.figure.outage.as_ref()?;
     let scene = Scene::of(report);
-    let claim = Claim::of(&scene, client)?;
+    let claim = Claim::of(&scene, *client)?;
     let nodes = claim.nodes(&scene);
     let names = nodes.iter().flat_map(|node| {
         let spec = report.trace.node_list.node_spec(*node);

@@ -4,7 +4,7 @@
 use sim_engine::{Caption, Detail, Ending, EventKind, NodeId, Operation, Reply, TraceEvent};
 
 use super::{Draft, Drafts, Kind};
-use crate::script::Script;
+use crate::figure_options::Script;
 use crate::sort::Sort;
 use crate::story::scene::{Op, Scene};
 use crate::story::script;
@@ -36,7 +36,7 @@ const SURPRISE: i32 = 6;
 const OPERATIONS_PER_ROUTINE: usize = 8;
 
 impl<'a> Drafts<'_, 'a> {
-    pub(super) fn tell_incident(&mut self, script: Script<'_>) {
+    pub(super) fn tell_incident(&mut self, script: &Script) {
         let scene = self.scene;
         let occurrences = usual::occurrences(scene);
         let is_kept = |draft: &Draft| {
@@ -247,7 +247,7 @@ impl<'a> Drafts<'_, 'a> {
     }
 }
 
-fn rank(draft: &mut Draft, scene: &Scene<'_>, script: Script<'_>, occurrences: &[Occurrence<'_>]) {
+fn rank(draft: &mut Draft, scene: &Scene<'_>, script: &Script, occurrences: &[Occurrence<'_>]) {
     let Kind::Fact(name) = draft.kind else {
         match draft.kind {
             Kind::Fault | Kind::Crash | Kind::Wipe | Kind::Command => draft.score = STEP,

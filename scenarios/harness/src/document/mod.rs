@@ -130,7 +130,7 @@ impl Document {
     }
 
     /// The text of its file as plain JSON.
-    pub(crate) fn text(&self) -> &str {
+    pub fn text(&self) -> &str {
         &self.text
     }
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use reports::findings::Weight;
 use reports::sweep::LetThrough;
-use sim_engine::verdict::Weight;
 use sim_engine::{Outcome, Status, ViolationRecord};
 
 use super::placement::Placement;

@@ -2,9 +2,9 @@
 
 use std::fmt;
 
+use reports::findings::Weight;
 use reports::sweep::{Judgment, count};
 use sim_engine::InvariantKind;
-use sim_engine::verdict::Weight;
 
 use super::Search;
 use super::estimate::Estimate;

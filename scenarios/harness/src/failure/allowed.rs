@@ -1,8 +1,8 @@
 //! The violations that the run of a failure may have beside its own. They are listed in `expect` of
 //! its scenario: otherwise, a file could never pass in a system that guarantees less.
 
+use reports::findings::Weight;
 use serde_json::{Value, json};
-use sim_engine::verdict::Weight;
 use sim_engine::{Outcome, ViolationRecord};
 
 use super::{Failure, Ready};

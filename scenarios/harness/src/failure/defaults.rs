@@ -31,28 +31,41 @@ enum Fit {
 /// Gives an earlier failure of atomic commit the defaults that repeat its run best. Nothing else
 /// distinguishes a file of 0.1.6 from one of 0.1.7, and most files need no change at all.
 pub(super) fn restore_atomic_commit(failure: Failure) -> Failure {
-    let protocol = &failure.run["systems"][0]["protocol"];
-    if protocol != "two-phase-commit" && protocol != "three-phase-commit" {
+    let candidates = candidates(&failure);
+    if candidates.is_empty() {
         return failure;
     }
-
-    let both = [EARLIER_NOTICE, EARLIER_TIMEOUTS].concat();
-    let candidates: &[&[Stated]] = match failure.release.as_deref() {
-        None => &[EARLIER_NOTICE, EARLIER_TIMEOUTS, &both],
-        Some("0.1.8") => &[EARLIER_NOTICE],
-        Some(_) => return failure,
-    };
 
     let mut best = (fit(&failure), failure.clone());
     for settings in candidates {
         let mut earlier = failure.clone();
-        state_settings(&mut earlier.run, settings);
+        state_settings(&mut earlier.run, &settings);
         let earlier_fit = fit(&earlier);
         if earlier_fit > best.0 {
             best = (earlier_fit, earlier);
         }
     }
     best.1
+}
+
+/// True if reading a failure has to guess its defaults.
+pub(super) fn are_guessed(failure: &Failure) -> bool {
+    !candidates(failure).is_empty()
+}
+
+/// The sets of earlier defaults that a failure may have been found with.
+fn candidates(failure: &Failure) -> Vec<Vec<Stated>> {
+    let protocol = &failure.run["systems"][0]["protocol"];
+    if protocol != "two-phase-commit" && protocol != "three-phase-commit" {
+        return Vec::new();
+    }
+
+    let [notice, timeouts] = [EARLIER_NOTICE, EARLIER_TIMEOUTS];
+    match failure.release.as_deref() {
+        None => vec![notice.to_vec(), timeouts.to_vec(), [notice, timeouts].concat()],
+        Some("0.1.8") => vec![notice.to_vec()],
+        Some(_) => Vec::new(),
+    }
 }
 
 /// Up to 0.1.7, the selector `followers` in a step also matched monitors and other leaders.

@@ -78,8 +78,10 @@ pub fn replay(
         changed_command(file, &sets)
     };
     let why = sentences.join("; ");
+    let is_known_failure =
+        recheck.is_known_failure() && failure.mutant().is_none() && expectation == Judgment::Met;
     Ok(Regression {
-        replayed: Replayed { file: file.to_owned(), expectation, why, command },
+        replayed: Replayed { file: file.to_owned(), expectation, why, command, is_known_failure },
         recheck,
     })
 }

@@ -48,6 +48,13 @@ impl Failure {
         compact(&file)
     }
 
+    /// The text of a file that states the defaults which had to be guessed for this one. `None` if
+    /// nothing was guessed.
+    pub fn with_stated_defaults(self) -> Option<String> {
+        let release = Some(defaults::RELEASE.to_owned());
+        defaults::are_guessed(&self).then(|| Self { release, ..self }.text())
+    }
+
     /// The default name of its file, without an extension.
     pub fn name(&self) -> String {
         format!("{}-{}-{}-{}", self.scenario, self.system, self.original_seed(), self.invariant)

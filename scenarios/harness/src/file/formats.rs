@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::document::{Problem, value_of};
 
 /// The format of scenario files that is read and written.
-pub(crate) const FORMAT: u64 = 2;
+pub const FORMAT: u64 = 2;
 
 /// The format of failure files that is read and written.
 pub(crate) const FAILURE_FORMAT: &str = "partitura-failure/2";

@@ -61,8 +61,8 @@ pub(crate) use expect::{OutcomeFile, ReplyFile, SurvivesFile};
 pub(crate) use figure::{
     CAPTIONS_MAX, FigureFile, OutageFile, QuestionFile, SHOWN_MAX, ShownFile, ViewFile,
 };
-pub use formats::is_failure_file;
-pub(crate) use formats::{FAILURE_FORMAT, FORMAT, check_newer_failure, is_failure};
+pub(crate) use formats::{FAILURE_FORMAT, check_newer_failure, is_failure};
+pub use formats::{FORMAT, is_failure_file};
 pub(crate) use operation::{DELETE, delete, operation_name};
 pub use renamed::{
     Named, OLD_PROTOCOLS, current_command, current_key, current_name, current_variant,

@@ -4,8 +4,8 @@ use schemars::JsonSchema;
 use sim_engine::{Durable, Node, Protocol};
 
 use super::protocol::{Entry, Words};
-use super::typed::{build, config_of};
-use crate::document::Path;
+use super::typed::build;
+use crate::document::{Path, typed};
 
 impl Entry {
     /// The entry of a protocol.
@@ -33,7 +33,7 @@ impl Entry {
             build: build::<P>,
             words: None,
             failure_timeout: |config| {
-                let config = P::configure(config_of::<P>(config, &Path::root()).ok()?);
+                let config = P::configure(typed(config, &Path::root()).ok()?);
                 P::check(&config).ok()?;
                 P::failure_timeout(&config)
             },

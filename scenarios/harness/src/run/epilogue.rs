@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use sim_engine::verdict::{Finding, Subject, Weight};
+use reports::findings::{Finding, Subject, Weight};
 use sim_engine::{Duration, Epilogue, Instant, InvariantKind, Outcome, Recording, Trace};
 
 use super::judge::expectation::Expectation;

@@ -5,7 +5,6 @@
 
 mod choice;
 mod command_nodes;
-mod compat;
 mod custom;
 mod entry;
 mod epilogue;
@@ -40,8 +39,6 @@ mod typed_commands;
 mod typed_nodes;
 mod workload;
 
-pub use compat::judge;
-pub use compat::{LAG_MS, UNSERVED_CHECKS};
 pub(crate) use incident::Observations;
 pub use judge::expectation::Expectation;
 pub(crate) use judge::{judge_run, judge_violation, why_undecided};

@@ -13,12 +13,14 @@
 //! 1. `prepare` chooses the protocol and the mutant, and checks the file against them.
 //! 2. `run` gives the seed to the runner, which draws faults and operations, and calls the engine.
 //! 3. `judge_run` compares the outcome with the expectation.
-//! 4. The trace gets the findings, and `narration` marks what captions and figures need.
+//! 4. `narration` marks what captions and figures need.
 //!
 //! Only `prepare` returns an error. A run that violates an invariant is an ordinary result.
 
 use std::collections::BTreeSet;
 
+use reports::figure_options::FigureOptions;
+use reports::findings::{self, Finding};
 use serde_json::Value;
 use sim_engine::{Exemption, InvariantInfo, Mutant, Outcome, Recording, Topology, Trace};
 
@@ -108,8 +110,22 @@ pub struct Run {
     pub outcome: Outcome,
     /// The recorded events.
     pub trace: Trace,
+    /// Each way in which the run is not as it should be, including those that the scenario accepts.
+    pub findings: Vec<Finding>,
+    /// What the scenario says about the figure, if the run was recorded.
+    pub figure: FigureOptions,
+}
+
+impl Run {
+    /// True if the run meets the scenario's expectation.
+    pub fn is_met(&self) -> bool {
+        findings::is_met(&self.findings)
+    }
+
     /// The unmet expectations, one sentence each.
-    pub unmet: Vec<String>,
+    pub fn unmet(&self) -> Vec<String> {
+        findings::unmet(&self.findings)
+    }
 }
 
 /// Types and checks one system of a scenario. `mutant` replaces that of the file; the expectations
@@ -180,7 +196,7 @@ pub fn run(prepared: &Prepared, seed: u64, recording: Recording) -> Run {
     run_and_judge(prepared, seed, recording.into())
 }
 
-/// Runs one seed, and judges it. The trace of the run has its findings.
+/// Runs one seed, and judges it.
 pub(super) fn run_and_judge(prepared: &Prepared, seed: u64, extent: Extent) -> Run {
     // In a search, each seed draws a scenario of its own.
     let searched = prepared.searched(seed);
@@ -202,21 +218,19 @@ pub(super) fn run_and_judge(prepared: &Prepared, seed: u64, extent: Extent) -> R
         outcome.measurements.unavailable = outcome.longest_outage(&trace, prepared.refusals);
     }
 
-    // Compare the run with the expectation. `unmet` has the findings that keep it from passing.
+    // Compare the run with the expectation.
     let mut observations = prepared.incident.compare(&outcome, &evidence, &trace.node_list);
     observations.unchecked_recovery = trace.epilogue().and_then(|it| it.why_unchecked.clone());
     let findings = judge_run(&prepared.expectation, &outcome, observations);
-    let unmet = reports::compat::unmet_sentences(&findings);
 
     // If the epilogue has failed the run, repeat the run to record that, too.
     let script = (&outcome, &trace);
     if let Some(whole) = extent_of_failure(&prepared.expectation, script, &findings, extent) {
         (_, trace) = prepared.runner.run(seed, whole, None);
     }
-    trace.set_findings(findings);
 
     // Mark the events that captions and figures need.
-    let mut run = Run { outcome, trace, unmet };
+    let mut run = Run { outcome, trace, findings, figure: FigureOptions::default() };
     prepared.narration.declare_subjects(&mut run.trace);
     if is_recorded {
         prepared.narration.declare_figure(prepared, seed, &mut run);

@@ -36,7 +36,8 @@ pub fn report(prepared: &Prepared, run: Run, command: String) -> Report {
         invariants: prepared.invariants.to_vec(),
         refusals: prepared.refusals,
         topology: prepared.topology.clone(),
-        unmet: run.unmet,
+        findings: run.findings,
+        figure: run.figure,
         subject: None,
         files: Vec::new(),
         preset: reports::figure::Preset::Figure,
@@ -48,7 +49,7 @@ pub fn report(prepared: &Prepared, run: Run, command: String) -> Report {
 
 /// The number of events in a recording of the whole run. That covers an epilogue that has failed.
 pub(super) fn recorded_events(run: &Run) -> u64 {
-    let failed_epilogue = run.trace.epilogue().filter(|_| !run.unmet.is_empty());
+    let failed_epilogue = run.trace.epilogue().filter(|_| !run.is_met());
     failed_epilogue.map_or(run.outcome.events, |epilogue| epilogue.events)
 }
 

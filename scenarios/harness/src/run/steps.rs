@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 use sim_engine::{
-    Action, Chaos, ChaosKind, Duration, Instant, Interception, KindOptions, Meaning, Rate, Repeat,
-    RunOptions, Selector, Span, Step, Trigger,
+    Action, Chaos, ChaosKind, Duration, Instant, KindOptions, Meaning, Rate, Repeat, Selector,
+    Span, Step, Trigger,
 };
 
 use super::judge::expectation::Line;
@@ -74,49 +74,6 @@ fn selects_leader(action: &ActionFile) -> bool {
     serde_json::to_string(action).is_ok_and(|text| text.contains(r#""leader""#))
 }
 
-/// The options that the file gives to a run and to its planned steps.
-pub(crate) fn plan_options(
-    draft: &Draft<'_>,
-    lines: &[Line],
-    names: &Names<'_>,
-    keeps_addresses: bool,
-) -> Found<RunOptions> {
-    let mut options = RunOptions::default();
-    options.is_proxied = draft.file.network.proxied;
-
-    for (index, line) in (0..).zip(lines) {
-        let step = &draft.file.steps[line.index];
-        if let Some(before) = step.before {
-            options.step_mut(index).waits_until = Some(Instant::ZERO + before);
-        }
-
-        match &step.action {
-            ActionFile::Move(_) if !keeps_addresses => {
-                let path = Path::root().key("steps").index(line.index).key("do").key("restart");
-                let what = format!("the nodes of `{}` find each other by name", draft.entry.name);
-                let hint = "remove `new_address`".to_owned();
-                return Err(Complaint::new(&path.key("new_address"), what).hint(hint));
-            }
-            ActionFile::Move(_) => options.step_mut(index).changes_addresses = true,
-            ActionFile::Hold(choose) => options.step_mut(index).holds_until = choose.until,
-            ActionFile::Shorten { timer, min, max } => {
-                options.step_mut(index).shorten(timer.clone(), Span { min: *min, max: *max });
-            }
-            ActionFile::Intercept { node, skip, with } => {
-                options.step_mut(index).interception = Some(Interception {
-                    at: Instant::ZERO + step.at.expect("the step is checked"),
-                    node: names.node_list.find(node).expect("the name is checked"),
-                    skip: *skip,
-                    with: *with,
-                    step: (!step.may_miss).then_some(index),
-                });
-            }
-            _ => {}
-        }
-    }
-    Ok(options)
-}
-
 fn plan_step(
     step: &StepFile,
     names: &Names<'_>,
@@ -148,7 +105,7 @@ fn plan_step(
         super::narration::captions::check(say, step.when.as_ref(), names, bound, &path.key("say"))?;
     }
     let kind = step.action.kind();
-    let action = targets.action(&step.action, &path.key("do").key(kind))?;
+    let action = targets.action(step, &path.key("do").key(kind))?;
     bound.remove(Selector::THAT_NODE);
     if step.lasts.is_some() && !matches!(&action, Action::Fault(fault) if fault.can_last()) {
         let what = if matches!(step.action, ActionFile::Mark) {
@@ -161,6 +118,7 @@ fn plan_step(
     let repeat = step.repeat.map(|RepeatFile { times, every }| Repeat { times, every });
     Ok(Step {
         trigger,
+        waits_until: step.before.map(|before| Instant::ZERO + before),
         after: step.after.unwrap_or(Duration::ZERO),
         bind,
         action,
@@ -168,7 +126,18 @@ fn plan_step(
         repeat,
         say: step.say.clone(),
         may_miss: step.may_miss,
+        changes_addresses: matches!(step.action, ActionFile::Move(_)),
     })
+}
+
+/// Refuses a restart with a new address, for a protocol whose nodes don't remember addresses.
+pub(crate) fn check_no_move(draft: &Draft<'_>, lines: &[Line]) -> Found<()> {
+    let is_move = |line: &&Line| matches!(draft.file.steps[line.index].action, ActionFile::Move(_));
+    let Some(line) = lines.iter().find(is_move) else { return Ok(()) };
+
+    let path = Path::root().key("steps").index(line.index).key("do").key("restart");
+    let what = format!("the nodes of `{}` find each other by name", draft.entry.name);
+    Err(Complaint::new(&path.key("new_address"), what).hint("remove `new_address`".to_owned()))
 }
 
 /// The random faults, if there are any.

@@ -2,14 +2,15 @@
 
 use sim_engine::faults::{CrashInStep, Partition, RoomLinks};
 use sim_engine::{
-    Action, Condition, Direct, Fault, FilterAction, NodeId, Occurrence, Release, Selector, VecMap,
+    Action, Condition, Direct, Fault, FilterAction, Instant, Interception, NodeId, Occurrence,
+    Release, Selector, Span, TimerLimit, VecMap,
 };
 
 use super::names::{Bound, Names};
 use super::steps::{AdminFile, Found};
 use crate::check::{check_delay, check_links};
 use crate::document::{Complaint, Path};
-use crate::file::{ActionFile, ChooseFile, ReleaseFile, WhenFile};
+use crate::file::{ActionFile, ChooseFile, ReleaseFile, StepFile, WhenFile};
 
 /// The names that are known at a step.
 pub(crate) struct Targets<'a> {
@@ -66,9 +67,9 @@ impl Targets<'_> {
         Ok(Condition { what, node, count })
     }
 
-    pub(crate) fn action(&self, action: &ActionFile, path: &Path) -> Found<Action<AdminFile>> {
+    pub(crate) fn action(&self, step: &StepFile, path: &Path) -> Found<Action<AdminFile>> {
         let node = path.key("node");
-        Ok(match action {
+        Ok(match &step.action {
             ActionFile::Fault(fault) => Action::Fault(self.fault(fault, path)?),
             ActionFile::Client { client, operation } => {
                 self.names.clients(client, &path.key("client"))?;
@@ -91,19 +92,19 @@ impl Targets<'_> {
                 self.names.timer(timer, &path.key("timer"))?;
                 Action::Fire { nodes: self.one(whom, &node)?, timer: timer.clone() }
             }
-            // The node list has its limit.
-            ActionFile::Shorten { timer, .. } => {
+            ActionFile::Shorten { timer, min, max } => {
                 self.names.timer(timer, &path.key("timer"))?;
-                Action::Mark
+                let span = Span { min: *min, max: *max };
+                Action::Shorten(TimerLimit { timer: timer.clone(), span })
             }
-            // The node list has this, too.
-            ActionFile::Intercept { node: name, .. } => {
+            ActionFile::Intercept { node: name, skip, with } => {
                 let nodes = &self.names.node_list;
-                if nodes.find(name).is_none() {
+                let Some(node) = nodes.find(name) else {
                     let known = nodes.iter().map(|(_, node_spec)| node_spec.name.as_str());
                     return Err(Complaint::unknown(&node, "node", name, known));
-                }
-                Action::Mark
+                };
+                let at = Instant::ZERO + step.at.expect("the step is checked");
+                Action::Intercept(Interception { at, node, skip: *skip, with: *with, step: None })
             }
             ActionFile::Start { node: whom } => Action::Start { nodes: self.one(whom, &node)? },
             ActionFile::Move(restart) => Action::Fault(self.fault(&restart.fault(), path)?),
@@ -197,7 +198,14 @@ impl Targets<'_> {
         let kind = self.kind(choose.kind.as_ref(), choose.count, path)?;
         let from = self.maybe(choose.from.as_ref(), &path.key("from"))?;
         let to = self.maybe(choose.to.as_ref(), &path.key("to"))?;
-        Ok(Action::Direct(Direct { action, kind, from, to, count: choose.count }))
+        Ok(Action::Direct(Direct {
+            action,
+            kind,
+            from,
+            to,
+            count: choose.count,
+            until: choose.until,
+        }))
     }
 
     fn release(&self, release: &ReleaseFile, path: &Path) -> Found<Action<AdminFile>> {

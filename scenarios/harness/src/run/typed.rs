@@ -15,7 +15,7 @@ use super::protocol::{
     Built, Delays, Draft, Drawn, Extent, Facts, Fork, Runner, Timetable, Variation,
 };
 use super::standalone::without;
-use super::steps::{Planned, plan_chaos, plan_options, plan_steps};
+use super::steps::{Planned, check_no_move, plan_chaos, plan_steps};
 use super::typed_commands::{administered, spelling};
 use super::typed_nodes::{check_roles, complaint, durables, node_list};
 use super::workload::Workloads;
@@ -56,9 +56,9 @@ pub fn build_with<P: Protocol + 'static>(
     let file = draft.file;
     let at = Path::root().key("systems").index(draft.system).key("config");
     let stated = &file.systems[draft.system].config;
-    let config = P::configure(config_of::<P>(stated, &at)?);
+    let config = P::configure(typed(stated, &at)?);
     P::check(&config).map_err(|what| Complaint::new(&at, what))?;
-    let mut node_list = node_list_with_settings::<P>(draft, stated)?;
+    let node_list = node_list::<P>(&draft.node_specs)?;
     let serves = |operation: &_| P::Node::command_for(operation).is_some();
     let durables = durables::<P>(&draft.node_specs, &node_list)?;
     P::check_nodes(&node_list, &durables)
@@ -71,8 +71,9 @@ pub fn build_with<P: Protocol + 'static>(
     let Planned { steps, lines, subjects } = plan_steps(file, system, &names)?;
     let lesson = super::lesson::check(file, system, &names)?;
     let limits = P::limits(&config, &node_list);
-    *node_list.options_mut() = plan_options(draft, &lines, &names, P::KEEPS_ADDRESSES)?;
-    add_protocol_options::<P>(node_list.options_mut(), &limits);
+    if !P::KEEPS_ADDRESSES {
+        check_no_move(draft, &lines)?;
+    }
     let spelled = |(index, step)| spelling::<P>(index, step, &names, &config);
     let spellings = steps.iter().enumerate().filter_map(spelled).collect();
     let mut warnings = Vec::new();
@@ -102,6 +103,7 @@ pub fn build_with<P: Protocol + 'static>(
         until: Instant::ZERO + file.duration,
         events_max: file.events_max,
         mutant: draft.mutant,
+        options: options::<P>(draft, &limits),
         panic_message: if draft.setup.is_none() { Some(panics::latest_message) } else { None },
         config,
         node_list,
@@ -133,31 +135,7 @@ fn client_names(names: &Names<'_>) -> Vec<String> {
 
 /// All values of a config, including its defaults. `None` if it is invalid.
 fn describe_config<P: Protocol>(config: &Value) -> Option<String> {
-    Some(format!("{:?}", config_of::<P>(config, &Path::root()).ok()?))
-}
-
-/// Reads the settings of a system. `Config` has no field for a setting that was added to it later.
-pub(super) fn config_of<P: Protocol>(
-    stated: &Value,
-    at: &Path,
-) -> Result<<P::Node as Node>::Config, Complaint> {
-    let mut added: Vec<&str> = added_values::<P>(stated).map(|(name, _)| name).collect();
-    added.retain(|name| P::SETTINGS.iter().all(|setting| setting.name != *name));
-    if added.is_empty() { typed(stated, at) } else { typed(&without(stated, &added), at) }
-}
-
-/// The nodes, with the values that a config states but cannot hold.
-fn node_list_with_settings<P: Protocol>(
-    draft: &Draft<'_>,
-    stated: &Value,
-) -> Result<NodeList<<P::Node as Node>::Role>, Complaint> {
-    let mut nodes = node_list::<P>(&draft.node_specs)?;
-    nodes.added_values = added_values::<P>(stated).collect();
-    Ok(nodes)
-}
-
-fn added_values<P: Protocol>(stated: &Value) -> impl Iterator<Item = (&'static str, &'static str)> {
-    P::ADDED_VALUES.iter().copied().filter(|(name, value)| stated[name] == *value)
+    Some(format!("{:?}", typed::<<P::Node as Node>::Config>(config, &Path::root()).ok()?))
 }
 
 /// The settings of `limits` that a config changes: leaving one of them out makes a difference.
@@ -171,13 +149,15 @@ fn changed_settings(
     stated.filter(|name| describe(&without(config, &[name])) != describe(config)).collect()
 }
 
-/// Adds what the engine needs to know of the protocol.
-fn add_protocol_options<P: Protocol>(options: &mut RunOptions, limits: &[Limit]) {
-    options.rely_on_disks = P::RELY_ON_DISKS;
-    options.auxiliary_roles = P::AUXILIARY_ROLES;
-
-    let of_settings = limits.iter().filter(|limit| !limit.settings.is_empty());
-    options.reasons_of_settings = of_settings.map(|limit| limit.reason).collect();
+/// What the engine needs to know of the file and the protocol.
+fn options<P: Protocol>(draft: &Draft<'_>, limits: &[Limit]) -> RunOptions {
+    RunOptions {
+        is_proxied: draft.file.network.proxied,
+        rely_on_disks: P::RELY_ON_DISKS,
+        auxiliary_roles: P::AUXILIARY_ROLES,
+        limits: limits.into(),
+        ..RunOptions::default()
+    }
 }
 
 const fn usual_link(network: &NetworkFile) -> Link {
@@ -203,6 +183,7 @@ struct Typed<P: Protocol> {
     until: Instant,
     events_max: u64,
     mutant: Option<Mutant>,
+    options: RunOptions,
     /// `None` for the servers of a `Cluster`, which reports their panics itself.
     panic_message: Option<fn() -> String>,
 }
@@ -225,25 +206,22 @@ impl<P: Protocol> Runner for Typed<P> {
 
     fn emitted(&self, seed: u64, facts: Facts, timetable: &Timetable) -> (Outcome, Trace) {
         let mut steps = Vec::new();
-        let mut kept = Vec::new();
-        for (index, (step, at)) in (0_u32..).zip(self.steps.iter().zip(&timetable.steps)) {
+        for (step, at) in self.steps.iter().zip(&timetable.steps) {
             let Some(at) = *at else { continue };
             let mut step = step.clone();
             if !matches!(step.trigger, Trigger::When(_)) {
                 step.trigger = Trigger::At(at);
             }
             steps.push(step);
-            kept.push(index);
         }
 
-        let mut spec = Spec {
+        let spec = Spec {
             steps,
             operations: timetable.operations.clone(),
             invariants: if timetable.is_checked { P::invariants() } else { Vec::new() },
             recording: Recording::Facts(facts),
             ..self.spec(seed, timetable.until)
         };
-        spec.node_list.options_mut().keep_steps(&kept);
         (self.engine.execute)(spec, None)
     }
 
@@ -258,7 +236,7 @@ impl<P: Protocol> Runner for Typed<P> {
         is_watched: bool,
     ) -> Option<Box<dyn Branch>> {
         let mut spec = Spec { invariants: P::invariants(), ..self.scheduled(seed) };
-        let options = spec.node_list.options_mut();
+        let options = &mut spec.options;
         options.interceptions = faults;
         options.is_watched = is_watched;
         options.panic_message = self.panic_message;
@@ -286,7 +264,7 @@ impl<P: Protocol> Runner for Typed<P> {
                 spec.steps[step].lasts = None;
             }
             Variation::WithoutMutant => spec.mutant = None,
-            Variation::EveryStep => spec.node_list.options_mut().checks_every_step = true,
+            Variation::EveryStep => spec.options.checks_every_step = true,
             Variation::OtherValue { .. } => {
                 for step in &mut spec.steps {
                     if let Action::Client { operation, .. } = &mut step.action {
@@ -363,7 +341,7 @@ impl<P: Protocol> Typed<P> {
         let epilogue = plan.map(|plan| plan.draw(spec.seed, extent.covers_epilogue));
 
         spec.recording = extent.recording;
-        let options = spec.node_list.options_mut();
+        let options = &mut spec.options;
         options.detailed = extent.detailed;
         options.epilogue = epilogue;
         options.panic_message = self.panic_message;
@@ -383,6 +361,7 @@ impl<P: Protocol> Typed<P> {
             disk: self.disk,
             mutant: self.mutant,
             events_max: self.events_max,
+            options: self.options.clone(),
             ..Spec::new(seed, self.config.clone(), self.node_list.clone(), until - Instant::ZERO)
         }
     }

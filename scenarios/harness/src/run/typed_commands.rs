@@ -44,10 +44,13 @@ pub(super) fn administered<A: Admin>(
         Action::Release(release) => Action::Release(release),
         Action::Fire { nodes, timer } => Action::Fire { nodes, timer },
         Action::Start { nodes } => Action::Start { nodes },
+        Action::Shorten(limit) => Action::Shorten(limit),
+        Action::Intercept(interception) => Action::Intercept(interception),
         Action::Mark => Action::Mark,
     };
     Ok(Step {
         trigger: step.trigger,
+        waits_until: step.waits_until,
         after: step.after,
         bind: step.bind,
         action,
@@ -55,5 +58,6 @@ pub(super) fn administered<A: Admin>(
         repeat: step.repeat,
         say: step.say,
         may_miss: step.may_miss,
+        changes_addresses: step.changes_addresses,
     })
 }

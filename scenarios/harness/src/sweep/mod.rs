@@ -32,7 +32,7 @@ pub use workers::{Clock, Done, Workers, cpu_time};
 use std::ops::Range;
 use std::time::Duration;
 
-use reports::sweep::{SweepSummary, append};
+use reports::sweep::{SweepSummary, Timing, append};
 
 use crate::check::Scenario;
 use crate::document::Problem;
@@ -123,7 +123,7 @@ impl Sweep<'_> {
         whole.timing =
             workers.timing(began.elapsed(), whole.timing.cpu_s.0, whole.seeds.run - reused);
         if reused > 0 && reused == whole.seeds.run {
-            whole.mark_reused();
+            whole.timing = Timing { jobs: 0, is_reused: true, ..whole.timing };
         }
         kept.count_reused(reused);
         Ok(whole)
@@ -198,7 +198,7 @@ mod tests {
             let mut summary =
                 sweep.run(&workers, &Kept::default(), &|_| (), &mut |_| Ok(())).unwrap();
             judge_sweep(&mut summary, Extent::Whole);
-            summary.timing = reports::sweep::Timing::default();
+            summary.timing = Timing::default();
             summary
         };
         let summary = run(1);
@@ -237,6 +237,7 @@ mod tests {
         summary.invariants[0].undecided = 2;
         judge_sweep(&mut summary, Extent::Whole);
         assert_eq!(summary.expectation, Judgment::Undecided);
-        assert!(summary.unmet[0].contains("undecided in 2 of 10 seeds"), "{:?}", summary.unmet);
+        let unmet = summary.unmet_sentences();
+        assert!(unmet[0].contains("undecided in 2 of 10 seeds"), "{unmet:?}");
     }
 }

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reports::sweep::{Operations, Overdue, Seconds};
+use reports::findings::{Finding, Subject, Weight, known_limit_sentence};
+use reports::sweep::{Cause, Operations, Overdue, Seconds};
 use serde::{Deserialize, Serialize};
-use sim_engine::verdict::{Finding, Subject, Weight};
 use sim_engine::{
     Exemption, FaultCount, Instant, InvariantResult, Outcome, Recording, Status, Strict, Turmoil,
 };
@@ -93,8 +93,8 @@ pub(crate) struct Breach {
     pub(crate) why: String,
     /// True if it does not fail the run.
     pub(crate) is_accepted: bool,
-    /// The sentence about the setting or the known limit that caused it, if it fails the run.
-    pub(crate) cause: Option<String>,
+    /// The setting or the known limit that caused it, if it fails the run.
+    pub(crate) cause: Option<Cause>,
 }
 
 /// Runs one seed without recording its events.
@@ -119,11 +119,11 @@ pub(super) fn run_drawn(drawn: Prepared, seed: u64) -> SeedResult {
 fn summarize(prepared: &Prepared, run: &Run) -> Ended {
     let expectation = &prepared.expectation;
     let outcome = &run.outcome;
-    let findings = run.trace.findings();
+    let findings = &run.findings;
     let counts = outcome.history.counts();
 
     let with = |status| outcome.invariants.iter().filter(move |it| it.status() == status);
-    let is_overdue = |result: &&InvariantResult| outcome.overtime(result.name).is_some();
+    let is_overdue = |result: &&InvariantResult| result.overtime.is_some();
     let late = with(Status::Held).filter(is_overdue).map(|result| overdue(outcome, result));
     let unrecovered = with(Status::Suspended).find(|result| {
         // With drawn settings it is only counted, but a note names its seed.
@@ -135,7 +135,7 @@ fn summarize(prepared: &Prepared, run: &Run) -> Ended {
 
     Ended {
         digest: outcome.digest.0,
-        findings: findings.to_vec(),
+        findings: findings.clone(),
         invariants: results.clone().map(|it| (it.name, counted_status(it, findings))).collect(),
         violation: results.filter_map(|result| breach(expectation, result, findings)).collect(),
         deviations: deviations(expectation, outcome, findings),
@@ -169,7 +169,7 @@ fn counted_status(result: &InvariantResult, findings: &[Finding]) -> Status {
 }
 
 fn overdue(outcome: &Outcome, result: &InvariantResult) -> Overdue {
-    let length = outcome.overtime(result.name).unwrap_or_default();
+    let length = result.overtime.unwrap_or_default();
     let why = result.suspended.clone().unwrap_or_default();
     Overdue::of_seed(outcome.seed, result.name, length, why)
 }
@@ -188,10 +188,10 @@ fn breach(
     let cause = if is_accepted {
         None
     } else if finding.setting.is_some() {
-        finding.setting.clone()
+        finding.setting.clone().map(Cause::Setting)
     } else {
         let to_exempt = expectation.can_exempt(invariant).then_some(invariant);
-        violation.exemption.map(|limit| reports::compat::known_limit_sentence(limit, to_exempt))
+        violation.exemption.map(|limit| Cause::KnownLimit(known_limit_sentence(limit, to_exempt)))
     };
     Some(Breach { invariant, at: violation.at, why: violation.why.clone(), is_accepted, cause })
 }

@@ -1,8 +1,9 @@
 //! Adds the result of `expect.survives` to a test.
 
 use reports::program::quoted;
-use reports::sweep::{Further, Judgment, OwnRun, SweepSummary};
+use reports::sweep::{Judgment, OwnRun, SweepSummary};
 
+use super::verdict::of_single_run;
 use super::{Sweep, guarded};
 use crate::document::Problem;
 use crate::run::first_fatal_loss;
@@ -25,17 +26,12 @@ impl Sweep<'_> {
         } else if summary.is_met() {
             summary.expectation = Judgment::Undecided;
         }
-        summary.unmet.push(loss.why.clone());
 
-        let mut run = OwnRun::default();
-        run.command =
+        let command =
             format!("{} --lose {} --seed {}", self.command, quoted(&loss.lost), loss.seed);
-        run.is_undecided = loss.is_undecided;
-        run.unmet = vec![loss.why];
-
-        let mut further = Further::default();
-        further.fatal_loss = Some(run);
-        summary.add_further(further);
+        let run = OwnRun { unmet: vec![loss.why], is_undecided: loss.is_undecided, command };
+        summary.unmet.extend(of_single_run(&run));
+        summary.fatal_loss = Some(run);
         Ok(())
     }
 }

@@ -3,15 +3,14 @@
 //! A summary consists of sums, first occurrences and unions, which makes it independent of threads,
 //! blocks and shards.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use protocols_kit::{LINEARIZABILITY, REQUESTS_ANSWERED};
+use reports::findings::{Subject, Weight};
 use reports::sweep::{
-    Aborted, Exempt, Expected, FORMAT, FaultTally, Further, InvariantTally, Judgment,
-    LongestOutage, Operations, Seconds, SeedCause, Seeds, StepTally, SweepSummary, Timing,
-    Violated, append,
+    Aborted, Exempt, Expected, FORMAT, FaultTally, InvariantTally, LongestOutage, Seconds,
+    SeedCause, Seeds, StepTally, SweepSummary, Violated, append,
 };
-use sim_engine::verdict::{Subject, Weight};
 use sim_engine::{DigestHasher, Exemption, InvariantInfo, InvariantKind, Status};
 
 use super::Sweep;
@@ -43,28 +42,13 @@ pub(crate) fn empty(sweep: &Sweep<'_>, prepared: &Prepared) -> SweepSummary {
         changes: sweep.changes.clone(),
         fingerprint: fingerprint(sweep, prepared),
         seeds: Seeds { from: sweep.from, to: sweep.from, run: 0 },
-        whole: None,
-        file: None,
-        replayed: Vec::new(),
-        expectation: Judgment::Undecided,
-        unmet: Vec::new(),
-        violated: Vec::new(),
-        panicked: None,
-        timed_out: None,
-        missing: Vec::new(),
-        commit: None,
         invariants: prepared.invariants.iter().map(tally).collect(),
         milestones: facts.iter().map(|fact| ((*fact).to_owned(), 0)).collect(),
-        exempt: Vec::new(),
-        never_reached: Vec::new(),
         faults: named_faults(sweep),
-        invariant_by_fault: BTreeMap::new(),
-        operations: Operations::default(),
         steps: steps.collect(),
-        limited: 0,
         expect: expected(sweep, prepared),
         digest: format!("{:016x}", 0),
-        timing: Timing::default(),
+        ..SweepSummary::default()
     }
 }
 
@@ -113,15 +97,9 @@ pub(crate) fn of_seeds(
 ) -> SweepSummary {
     let mut whole = empty(sweep, prepared);
     let empty = whole.clone();
-    let mut counts = Further::default();
     for result in results {
-        let one = of_seed(sweep, prepared, &empty, result);
-        if let Ok(ended) = &result.end {
-            counts = counts.plus(further(sweep, prepared, &one, ended));
-        }
-        append(&mut whole, &one);
+        append(&mut whole, &of_seed(sweep, prepared, &empty, result));
     }
-    whole.add_further(counts);
     whole
 }
 
@@ -179,56 +157,61 @@ fn of_seed(
     digest.word(seed);
     digest.word(ended.digest);
     one.digest = digest.digest().to_string();
+    add_search(sweep, &mut one, ended);
+    add_examples(sweep, prepared, &mut one, ended);
     one
 }
 
-/// The counts of a seed that `one`, its summary, has no fields for.
-fn further(sweep: &Sweep<'_>, prepared: &Prepared, one: &SweepSummary, ended: &Ended) -> Further {
+/// Adds how hard the faults of a seed were, and what it has left unjudged.
+fn add_search(sweep: &Sweep<'_>, one: &mut SweepSummary, ended: &Ended) {
     let is_excused = ended.has_excused_failure || one.exempt.iter().any(|it| it.violated > 0);
     let has_liveness = one.invariants.iter().any(|it| it.kind == InvariantKind::Liveness.word());
     let is_unchecked = sweep.scenario.file.chaos.is_some() && has_liveness && !has_recovery(sweep);
-    let mut further = Further::default();
-    further.strict_seeds = u64::from(ended.strict.is_some());
-    further.excused_seeds = u64::from(is_excused);
-    further.unchecked_recoveries = u64::from(is_unchecked);
+    one.strict_seeds = u64::from(ended.strict.is_some());
+    one.excused_seeds = u64::from(is_excused);
+    one.unchecked_recoveries = u64::from(is_unchecked);
     if let Some(chaos) = &sweep.scenario.file.chaos {
-        further.searched_seeds = u64::from(sweep.randomizes || chaos.search != Search::Plain);
-        further.lasting_faults = ended.turmoil.faults;
-        further.overlapping_faults = ended.turmoil.overlaps;
-        further.new_leaders = ended.turmoil.new_leaders;
+        one.searched_seeds = u64::from(sweep.randomizes || chaos.search != Search::Plain);
+        one.lasting_faults = ended.turmoil.faults;
+        one.overlapping_faults = ended.turmoil.overlaps;
+        one.new_leaders = ended.turmoil.new_leaders;
     }
-    further.late.clone_from(&ended.late);
-    further.unrecovered.clone_from(&ended.unrecovered);
-    add_findings(&mut further, one.seeds.from, ended);
+}
+
+/// Adds the seed as an example of whatever it has shown.
+fn add_examples(sweep: &Sweep<'_>, prepared: &Prepared, one: &mut SweepSummary, ended: &Ended) {
+    let seed = one.seeds.from;
+    one.late.clone_from(&ended.late);
+    one.unrecovered.clone_from(&ended.unrecovered);
+    add_findings(one, seed, ended);
     if sweep.scenario.file.chaos.is_none() && !sweep.scenario.file.steps.is_empty() {
-        further.longest_outage = LongestOutage::of_seed(one.seeds.from, ended.unavailable);
+        one.longest_outage = LongestOutage::of_seed(seed, ended.unavailable);
     }
     if !prepared.expectation.stated_of_workload().is_empty() {
-        further.unchecked_fields = Some(ended.dropped.iter().map(ToString::to_string).collect());
+        one.unchecked_fields = Some(ended.dropped.iter().map(ToString::to_string).collect());
     }
 
-    let cause = |why: &String| SeedCause::new(one.seeds.from, why.clone());
-    further.first_suspended = ended.why_suspended.as_ref().map(cause);
+    let cause = |why: &String| SeedCause::new(seed, why.clone());
+    one.first_suspended = ended.why_suspended.as_ref().map(cause);
     if let Some(why) = &ended.why_undecided {
         for tally in one.invariants.iter().filter(|tally| tally.undecided > 0) {
-            further.first_undecided.insert(tally.name.clone(), cause(why));
+            one.first_undecided.insert(tally.name.clone(), cause(why));
         }
     }
-    further
 }
 
 /// Keeps what the verdict and the remarks of a sweep need from the findings of a seed.
-fn add_findings(further: &mut Further, seed: u64, ended: &Ended) {
-    further.let_through.add_findings_of(seed, &ended.findings);
+fn add_findings(one: &mut SweepSummary, seed: u64, ended: &Ended) {
+    one.let_through.add_findings_of(seed, &ended.findings);
 
     for finding in &ended.findings {
         if finding.subject == Subject::Undecided && finding.name == "chaos" {
-            further.why_no_faults = Some(finding.why.clone());
+            one.why_no_faults = Some(finding.why.clone());
         }
         if let Some(sentence) =
             finding.setting.clone().filter(|_| finding.weight == Weight::Counted)
         {
-            further.weak_settings.insert(finding.name.clone(), SeedCause::new(seed, sentence));
+            one.weak_settings.insert(finding.name.clone(), SeedCause::new(seed, sentence));
         }
     }
 }
@@ -248,19 +231,16 @@ fn exempt(ended: &Ended) -> Vec<Exempt> {
 }
 
 fn violated(breach: &Breach, seed: u64, command: &str) -> Violated {
-    let violated = Violated {
+    Violated {
         invariant: breach.invariant.to_owned(),
         seeds: 1,
         first_seed: seed,
         expected: breach.is_accepted,
         at: breach.at.to_string(),
-        why: breach.why.clone(),
+        message: breach.why.clone(),
+        cause: breach.cause.clone(),
         failure: None,
         command: command.to_owned(),
-    };
-    match &breach.cause {
-        Some(cause) => violated.with_cause(cause),
-        None => violated,
     }
 }
 

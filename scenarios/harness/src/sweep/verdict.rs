@@ -3,7 +3,7 @@
 //!
 //! This works on the counts in a summary instead of the findings, because `merge` has only those.
 
-use reports::sweep::{Gap, Judgment, SweepSummary, count};
+use reports::sweep::{Gap, Judgment, OwnRun, SweepSummary, Unmet};
 
 /// The seeds of a summary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,10 +44,10 @@ pub(super) fn judge_sweep(sweep: &mut SweepSummary, gaps: &[Gap], extent: Extent
     let has_failed = !unmet.is_empty();
     unmet.extend(not_run(sweep, has_failed, cutoff));
     if !is_open {
-        unmet.extend(gaps.iter().map(Gap::to_string));
+        unmet.extend(gaps.iter().cloned().map(Unmet::Gap));
     } else if !is_partial && !has_failed && sweep.seeds.run > 0 {
         // The missing seeds must not hide that those which were run have shown nothing.
-        unmet.extend(sweep.gaps().iter().map(Gap::to_string));
+        unmet.extend(sweep.gaps().into_iter().map(Unmet::Gap));
     }
     unmet.extend(undecided);
     sweep.unmet = unmet;
@@ -59,71 +59,53 @@ pub(super) fn is_complete(sweep: &SweepSummary) -> bool {
 }
 
 /// The seeds that were not run. A sweep that has failed may have stopped because of that.
-fn not_run(sweep: &SweepSummary, has_failed: bool, cutoff: Cutoff) -> Vec<String> {
-    let mut sentences = Vec::new();
-    let mut all = sweep.seeds.to - sweep.seeds.from;
+fn not_run(sweep: &SweepSummary, has_failed: bool, cutoff: Cutoff) -> Vec<Unmet> {
+    let mut unmet = Vec::new();
+    let mut planned = sweep.seeds.to - sweep.seeds.from;
     for gap in &sweep.missing {
-        sentences
-            .push(format!("seeds {}..{} are missing: run their shard again", gap.from, gap.to));
-        all = all.saturating_sub(gap.to.saturating_sub(gap.from));
+        unmet.push(Unmet::MissingSeeds(*gap));
+        planned = planned.saturating_sub(gap.to.saturating_sub(gap.from));
     }
-    let run = sweep.seeds.run;
-    if run < all && !has_failed {
-        let cause = match cutoff {
-            Cutoff::TimeLimit => "the time limit was reached",
-            Cutoff::Interrupt => "the sweep was interrupted",
-        };
-        sentences.push(format!("{cause} after {run} of {}", count(all, "seed")));
+
+    if sweep.seeds.run < planned && !has_failed {
+        unmet.push(Unmet::CutOff { is_interrupted: cutoff == Cutoff::Interrupt, planned });
     }
-    sentences
+    unmet
 }
 
 /// Invariants that are undecided in some seeds, and runs that a limit has stopped.
-fn undecided(sweep: &SweepSummary) -> Vec<String> {
-    let run = count(sweep.seeds.run, "seed");
+fn undecided(sweep: &SweepSummary) -> Vec<Unmet> {
     let open = sweep.invariants.iter().filter(|invariant| invariant.undecided > 0);
-    let mut sentences: Vec<String> = open.map(|tally| sweep.undecided_sentence(tally)).collect();
-    if sweep.has_unjudged_failure() {
-        sentences.extend(sweep.unrecovered_seeds());
-    }
-    for run in sweep.further().single_runs().filter(|run| run.is_undecided) {
-        sentences.extend(run.unmet);
-    }
-    sentences.extend(sweep.further().why_no_faults);
+    let mut unmet: Vec<Unmet> = open.map(|tally| Unmet::Undecided(tally.name.clone())).collect();
+    unmet.extend(sweep.has_unjudged_failure().then_some(Unmet::Unrecovered));
+    unmet.extend(sweep.single_runs().filter(|run| run.is_undecided).flat_map(of_single_run));
+    unmet.extend(sweep.why_no_faults.is_some().then_some(Unmet::NoFaults));
     if sweep.lacks_success() && !sweep.gaps().contains(&Gap::NoSuccess) {
-        sentences.push(Gap::NoSuccess.to_string());
+        unmet.push(Unmet::Gap(Gap::NoSuccess));
     }
-    if sweep.limited > 0 {
-        let n = sweep.limited;
-        sentences.push(format!("{n} of {run} stopped at the limit of events"));
-    }
-    sentences
+    unmet.extend((sweep.limited > 0).then_some(Unmet::Limited));
+    unmet
 }
 
 /// The unmet expectations for all seeds.
-fn in_every_seed(sweep: &SweepSummary) -> Vec<String> {
-    let run = count(sweep.seeds.run, "seed");
+fn in_every_seed(sweep: &SweepSummary) -> Vec<Unmet> {
     let mut unmet = Vec::new();
-    if let Some(panic) = sweep.unexplained_panic() {
-        let n = panic.seeds;
-        let seed = panic.first_seed;
-        unmet.push(format!(
-            "{n} of {run} panicked because of a bug in Partitura, first seed {seed}"
-        ));
-    }
-    if let Some(timeout) = &sweep.timed_out {
-        unmet.push(timeout.timeout_sentence());
-    }
-    for violation in sweep.violated.iter().filter(|violation| !violation.expected) {
-        unmet.push(sweep.violation_sentence(violation));
-    }
-    for run in sweep.further().single_runs().filter(|run| !run.is_undecided) {
-        unmet.extend(run.unmet);
-    }
+    unmet.extend(sweep.unexplained_panic().map(|_| Unmet::Panicked));
+    unmet.extend(sweep.timed_out.is_some().then_some(Unmet::TimedOut));
+
+    let failing = sweep.violated.iter().filter(|violation| !violation.expected);
+    unmet.extend(failing.map(|violation| Unmet::Violated(violation.invariant.clone())));
+    unmet.extend(sweep.single_runs().filter(|run| !run.is_undecided).flat_map(of_single_run));
+
     for fact in &sweep.expect.never {
         if sweep.milestones.get(fact).is_some_and(|n| *n > 0) {
-            unmet.push(format!("a node emitted `{fact}`"));
+            unmet.push(Unmet::ForbiddenFact(fact.clone()));
         }
     }
     unmet
+}
+
+/// The entries for a run beside the sweep.
+pub(super) fn of_single_run(run: &OwnRun) -> impl Iterator<Item = Unmet> {
+    run.unmet.iter().map(|why| Unmet::SingleRun { why: why.clone(), command: run.command.clone() })
 }

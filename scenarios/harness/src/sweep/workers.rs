@@ -110,6 +110,7 @@ impl Workers {
     pub(crate) fn timing(&self, wall: Duration, cpu: Duration, seeds: u64) -> Timing {
         let rate = u128::from(seeds) * 1_000_000_000 / wall.as_nanos().max(1);
         Timing {
+            is_reused: false,
             wall_s: Seconds(wall),
             cpu_s: Seconds(cpu),
             seeds_per_second: u64::try_from(rate).unwrap_or(u64::MAX),

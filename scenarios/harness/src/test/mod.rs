@@ -182,7 +182,7 @@ impl Test {
                 sweep.add_losses(&mut summary)?;
             }
             summary.notes().iter().for_each(|sentence| note(&summary.label(), sentence));
-            for clause in summary.let_through().clauses() {
+            for clause in summary.remarks().clauses() {
                 note(&summary.label(), &clause);
             }
 
@@ -239,7 +239,8 @@ impl Test {
         violated: &Violated,
         others: &[u64],
     ) -> Result<Failure, Problem> {
-        let Violated { invariant, first_seed, why, .. } = violated;
+        let Violated { invariant, first_seed, .. } = violated;
+        let why = violated.why();
         if !self.minimizes || saved::variable(MINIMIZE).is_some_and(|value| value == "0") {
             return minimizer.unchanged(*first_seed);
         }
@@ -351,10 +352,10 @@ pub(crate) fn note(subject: &str, sentence: &str) {
 fn sentences(summary: &SweepSummary) -> Vec<String> {
     let unexpected = summary.violated.iter().filter(|violated| !violated.expected);
     let violations =
-        unexpected.map(|violated| format!("seed {}: {}", violated.first_seed, violated.why));
+        unexpected.map(|violated| format!("seed {}: {}", violated.first_seed, violated.why()));
     let panics = summary
         .unexplained_panic()
         .map(|panic| format!("seed {}: {}", panic.first_seed, panic.message));
-    let all = summary.unmet.iter().cloned().chain(violations).chain(panics);
+    let all = summary.unmet_sentences().into_iter().chain(violations).chain(panics);
     all.map(|sentence| format!("{}: {sentence}", summary.label())).collect()
 }

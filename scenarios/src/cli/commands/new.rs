@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use partitura::internal::document::{Problem, STDIN, suggest};
+use partitura::internal::file::FORMAT;
 use partitura::internal::output::command::quoted;
 use reports::program::PROGRAM;
 
@@ -46,10 +47,14 @@ pub(crate) fn answer(arguments: &NewArguments) -> Result<Answer, Problem> {
     } else {
         (template.script, "", "")
     };
+
+    // With its format, the file keeps its meaning if a later release changes that of a field.
+    let text = text.replacen("{\n", &format!("{{\n  \"format\": {FORMAT},\n"), 1);
+
     let usual = format!("my-{}{ending}.json", template.name);
     let file = arguments.out.clone().unwrap_or_else(|| usual.into());
     if file.as_os_str() == STDIN {
-        return Ok(Answer { out: text.to_owned(), notes, ..Answer::default() });
+        return Ok(Answer { out: text, notes, ..Answer::default() });
     }
     let name = file.display().to_string();
     if file.symlink_metadata().is_ok() {

@@ -11,9 +11,9 @@ use partitura::internal::file::words::{action, when};
 use partitura::internal::file::{EXTERNAL, is_failure_file};
 use partitura::internal::run::{Prepared, Run, prepare, randomized, run};
 use partitura::internal::sweep::{Clock, Workers, guarded};
+use reports::findings::{Finding, Subject, Weight};
 use reports::program::{PROGRAM, as_called};
 use serde::Serialize;
-use sim_engine::verdict::{Finding, Subject, Weight};
 use sim_engine::{Outcome, Recording, Stopped, ViolationRecord};
 
 use crate::cli::answer::{Answer, MET, UNDECIDED, UNMET, io_problem};
@@ -144,13 +144,13 @@ fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, Answer>, 
         } else {
             let prepared = prepare(&scenario, system, mutant)?;
             match prepared.searched(seed) {
-                Some(searched) => (searched.scenario.into(), searched.prepared),
+                Some(searched) => (searched.scenario, searched.prepared),
                 None => (scenario.clone(), prepared),
             }
         };
         let wanted = arguments.invariant.as_deref();
-        let Run { outcome, trace, .. } = run(&prepared, seed, Recording::Nothing);
-        doubts.extend(undecided_invariants(trace.findings(), wanted));
+        let Run { outcome, findings, .. } = run(&prepared, seed, Recording::Nothing);
+        doubts.extend(undecided_invariants(&findings, wanted));
         is_limited |= matches!(outcome.stopped, Stopped::EventLimit | Stopped::MailLimit);
         if let Some((invariant, _)) = first_violation(&prepared, outcome, wanted)? {
             let mut changes = command::changes(Some(system), &sets, mutant);
@@ -178,8 +178,8 @@ fn find_failure(arguments: &ShrinkArguments) -> Result<Result<Failure, Answer>, 
 fn not_recurring(failure: &Failure) -> Result<Answer, Problem> {
     let ready = failure.ready()?;
     if ready.prepared.protocol == EXTERNAL {
-        let trace = run(&ready.prepared, ready.seed, Recording::Nothing).trace;
-        let doubts = undecided_invariants(trace.findings(), Some(&failure.invariant));
+        let findings = run(&ready.prepared, ready.seed, Recording::Nothing).findings;
+        let doubts = undecided_invariants(&findings, Some(&failure.invariant));
         if !doubts.is_empty() {
             return Ok(undecided_seed(ready.seed, &doubts));
         }

@@ -60,7 +60,7 @@ impl Swept {
         let mut summaries = self.summaries.clone();
         for (summary, reasons) in summaries.iter_mut().zip(&self.reasons) {
             if !summary.awaits_merge() {
-                summary.unmet.extend(reasons.iter().cloned());
+                summary.unmet.extend(reasons.iter().cloned().map(sweep::Unmet::Text));
             }
         }
         summaries
@@ -268,7 +268,7 @@ pub(super) fn printed(
 
 /// The last line of a single sweep.
 fn closing_line(sweep: &SweepSummary, code: u8, is_interrupted: bool) -> String {
-    let let_through = sweep.let_through();
+    let let_through = sweep.remarks();
     let remark = if sweep.awaits_merge() {
         "decided by `merge`"
     } else if sweep.is_only_unfinished() && code != MET && !is_interrupted {
@@ -347,7 +347,10 @@ fn problem_in(file: &str, what: String) -> Problem {
 }
 
 fn parse(value: Value) -> Result<SweepSummary, String> {
-    let summary: SweepSummary = serde_json::from_value(value).map_err(|error| error.to_string())?;
+    let mut summary: SweepSummary =
+        serde_json::from_value(value).map_err(|error| error.to_string())?;
+    old_summary::complete(&mut summary);
+
     let Seeds { from, to, run } = summary.seeds;
     if from >= to || run > to - from {
         return Err(format!("invalid `seeds`: {run} run of the range {from}..{to}"));

@@ -5,7 +5,7 @@ use std::fs;
 
 use clap::Args;
 use partitura::internal::document::{Document, Problem, STDIN};
-use partitura::internal::failure::BYTES_MAX;
+use partitura::internal::failure::{BYTES_MAX, Failure};
 use partitura::internal::file::upgrade;
 use reports::sweep::FORMAT;
 
@@ -14,6 +14,7 @@ use crate::cli::commands::summaries::{has_format, json, parse_summaries};
 use crate::cli::files::Drafts;
 use crate::cli::input;
 use crate::cli::old_summary::OLD_FORMAT;
+use crate::registry::shipped;
 
 #[derive(Debug, Args)]
 pub(crate) struct UpgradeArguments {
@@ -66,5 +67,11 @@ fn upgraded(document: &Document) -> Result<Option<String>, Problem> {
         let summaries = parse_summaries(document.origin(), document.value.clone())?;
         return Ok(Some(json(&summaries)));
     }
-    if has_format(&document.value, FORMAT) { Ok(None) } else { upgrade(document) }
+    if has_format(&document.value, FORMAT) {
+        return Ok(None);
+    }
+
+    let converted = upgrade(document)?;
+    let failure = Failure::parse(shipped(), document.origin(), document.text());
+    Ok(failure.ok().and_then(Failure::with_stated_defaults).or(converted))
 }

@@ -87,13 +87,13 @@ impl TestResults {
         problems.extend(open.into_iter().map(Objection::of_sweep));
         let undecided = problems.iter().filter(|problem| problem.is_undecided).count();
         let mut slowest: Vec<&SweepSummary> =
-            summaries.iter().filter(|it| !it.is_reused()).collect();
+            summaries.iter().filter(|it| !it.timing.is_reused).collect();
         slowest.order_by(|summary| std::cmp::Reverse(summary.timing.wall_s));
         let slowest = slowest.iter().take(SLOWEST);
-        let known = replayed(summaries).filter(|replayed| replayed.is_known_failure());
+        let known = replayed(summaries).filter(|replayed| replayed.is_known_failure);
         let known_failures: Vec<Note> = known.map(Note::of_replay).collect();
         let tests = replayed(summaries).count() + summaries.len();
-        let reused = summaries.iter().filter(|summary| summary.is_reused());
+        let reused = summaries.iter().filter(|summary| summary.timing.is_reused);
         Self {
             format: "partitura-test/1",
             passed: tests - problems.len() - awaiting.len() - known_failures.len(),
@@ -183,14 +183,14 @@ pub(super) fn first_lines(lines: Vec<String>, most: usize) -> Vec<String> {
 
 fn passed_files(summaries: &[SweepSummary]) -> impl Iterator<Item = Note> {
     let passed = replayed(summaries).filter(|replayed| replayed.expectation == Judgment::Met);
-    passed.filter(|passed| !passed.is_known_failure()).map(Note::of_replay)
+    passed.filter(|passed| !passed.is_known_failure).map(Note::of_replay)
 }
 
 /// A note for each file whose script has an outage. Those of the catalog are meant to have theirs.
 fn longest_outages(summaries: &[SweepSummary]) -> Vec<Note> {
     let of_files = summaries.iter().filter(|summary| summary.file.is_some());
     let mut outages: Vec<_> =
-        of_files.filter_map(|it| Some((it.further().longest_outage?, it.label()))).collect();
+        of_files.filter_map(|it| Some((it.longest_outage?, it.label()))).collect();
     outages.order_by(|(outage, _)| std::cmp::Reverse(outage.length_ms));
 
     let notes = outages.into_iter().map(|(outage, name)| (name, outage.sentence()));
@@ -241,7 +241,7 @@ impl Objection {
     }
 
     fn of_replay(replayed: &Replayed) -> Option<Self> {
-        let Replayed { file, expectation, why, command } = replayed.clone();
+        let Replayed { file, expectation, why, command, .. } = replayed.clone();
         let is_undecided = expectation == Judgment::Undecided;
         (expectation != Judgment::Met).then(|| Self {
             name: file,
@@ -263,10 +263,10 @@ impl Objection {
         // They form one entry, since only the last one is never cut off.
         let advice = if causes.is_empty() { None } else { Some(causes.join("; ")) };
         let aborted = summary.aborted().map(|aborted| aborted.command.clone());
-        let own_run = summary.further().single_runs().next().map(|run| run.command);
+        let own_run = summary.single_runs().next().map(|run| run.command.clone());
         Self {
             name: summary.label(),
-            why: summary.unmet.iter().cloned().chain(causes).collect(),
+            why: summary.unmet_sentences().into_iter().chain(causes).collect(),
             plain_why: summary.plain_unmet().into_iter().chain(advice).collect(),
             command: violated.or(aborted).or(own_run).unwrap_or_else(|| summary.sweep_command()),
             is_undecided: summary.is_undecided(),

@@ -7,7 +7,7 @@ use std::fmt::Write;
 use partitura::Scenario;
 use partitura::internal::run::prepare;
 use reports::Report;
-use sim_engine::{EventKind, Meaning};
+use sim_engine::EventKind;
 
 /// One note for each executed step whose `say` is missing in the story.
 pub(in crate::cli) fn left_out(scenario: &Scenario, report: &Report) -> String {
@@ -36,10 +36,11 @@ pub(in crate::cli) fn left_out(scenario: &Scenario, report: &Report) -> String {
 /// A note for each of `figure.columns` that no node has. Only a run shows these names.
 fn unknown_columns(report: &Report) -> String {
     let trace = &report.trace;
-    let meanings = trace.events.first().map_or(&[][..], |first| trace.meanings(first));
     let mut notes = String::new();
-    for meaning in meanings {
-        let (Meaning::Columns(columns) | Meaning::Tags(columns)) = meaning else { continue };
+    for columns in [&report.figure.columns, &report.figure.tags] {
+        if columns.is_empty() {
+            continue;
+        }
         let rows = trace.events.iter().flat_map(|event| match &event.what {
             EventKind::Viewed(view) => &view.rows[..],
             _ => &[],

@@ -6,7 +6,7 @@ use reports::Report;
 use reports::figure::{self, Misfits, Options, Preset};
 use reports::lang::translate;
 use serde_json::Value;
-use sim_engine::{EventKind, Meaning};
+use sim_engine::EventKind;
 
 /// The warnings, each with its line in the file.
 pub(in crate::cli) fn warnings(scenario: &Scenario, report: &Report) -> String {
@@ -92,9 +92,7 @@ fn check_steps(scenario: &Scenario, report: &Report) -> Vec<Complaint> {
 
 /// True if the run is drawn as an incident, and no lesson chooses its events.
 fn is_own_script(report: &Report) -> bool {
-    let Some(first) = report.trace.events.first() else { return false };
-    let mut meanings = report.trace.meanings(first).iter();
-    meanings.any(|meaning| matches!(meaning, Meaning::Script { chosen: None, .. }))
+    report.figure.script.as_ref().is_some_and(|script| !script.has_figure)
 }
 
 /// The [`letters`] of a step's `say` with its placeholders filled, for each time that it ran.
@@ -129,10 +127,7 @@ fn text<'v>(entry: &'v Value, field: &str) -> Option<&'v str> {
 
 /// True if the words of the captions apply to this run.
 fn keeps_words(report: &Report) -> bool {
-    let Some(first) = report.trace.events.first() else { return false };
-    report.trace.meanings(first).iter().any(|meaning| {
-        matches!(meaning, Meaning::Tells { say, label, .. } if say.is_some() || label.is_some())
-    })
+    report.figure.captions.iter().any(|caption| caption.say.is_some() || caption.label.is_some())
 }
 
 fn unknown_node(entry: &Value, report: &Report) -> Option<String> {

@@ -38,7 +38,7 @@ pub(in crate::cli) fn of_sweep(
         runs.retain(|(_, outcome)| outcome.stopped == Stopped::EventLimit);
         return limit::advice_for_sweep(&runs).into_iter().collect();
     }
-    if let Some(overdue) = summary.further().unrecovered.filter(|_| !sweep.randomizes) {
+    if let Some(overdue) = summary.unrecovered.as_ref().filter(|_| !sweep.randomizes) {
         return remedy(sweep, overdue.longest_seed, &overdue.invariant).into_iter().collect();
     }
     let gaps = summary.gaps();

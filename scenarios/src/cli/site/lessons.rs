@@ -160,7 +160,7 @@ fn lesson(
 /// Tells the author what the site will not show as the file has it.
 fn note_defects(scenario: &Scenario, report: &Report, built: &mut Built) {
     let argument = scenario.argument();
-    for sentence in &report.unmet {
+    for sentence in &report.unmet() {
         built.has_unmet = true;
         let _infallible = writeln!(built.notes, "{argument}: {}: {sentence}", report.system);
     }

@@ -18,7 +18,11 @@ fn new_writes_a_scenario_that_runs_for_each_protocol() {
         let prepared = &systems(&scenario)[0];
         assert_eq!(prepared.protocol, protocol);
         for seed in (0..20).chain([scenario.seed()]) {
-            assert_eq!(run(prepared, seed, Recording::Nothing).unmet, [""; 0], "{protocol} {seed}");
+            assert_eq!(
+                run(prepared, seed, Recording::Nothing).unmet(),
+                [""; 0],
+                "{protocol} {seed}"
+            );
         }
     }
 }

@@ -102,7 +102,7 @@ fn check_chains(name: &str, report: &Report, svg: &str) {
         assert!(lines.last().is_some_and(|last| last.ends_with(why.as_str())), "{lines:?}");
     }
     let mut meanings = report.trace.events.iter().flat_map(|event| report.trace.meanings(event));
-    let is_omitted = meanings.any(|meaning| *meaning == Meaning::Omits("causes".to_owned()));
+    let is_omitted = report.figure.omits.iter().any(|part| part == "causes");
     let is_drawn = has_links.unwrap_or(false) && !is_omitted;
     // The faults that a violation needs have the same highlight, and cannot be omitted.
     let mut meanings = report.trace.events.iter().flat_map(|event| report.trace.meanings(event));

@@ -32,8 +32,7 @@ pub(crate) fn check_result(drawn: &Drawn) {
     if !scenario.file.has_figure() || !figure["shows"].is_array() {
         return;
     }
-    let meanings = report.trace.meanings(&report.trace.events[0]);
-    let is_filled = meanings.iter().any(|it| matches!(it, Meaning::Concludes(_)));
+    let is_filled = report.figure.result.is_some();
     assert_eq!(is_filled, figure["result"].is_string(), "a placeholder of the result has no value");
     let form = LessonText { has_result: true, is_brief: true, ..LessonText::default() };
     let text = terminal_of_lesson(report, &Story::of(report), form, false);

@@ -34,7 +34,7 @@ fn hint_for(file: &Value) -> String {
 fn assert_passes(file: &Value) {
     let prepared = prepared(file).unwrap_or_else(|problem| panic!("{file}: {problem}"));
     assert!(prepared.warnings.is_empty(), "{file}");
-    assert_eq!(run(&prepared, 42, Recording::Nothing).unmet, [""; 0], "{file}");
+    assert_eq!(run(&prepared, 42, Recording::Nothing).unmet(), [""; 0], "{file}");
 }
 
 fn notes_on(file: &Value) -> String {

@@ -236,7 +236,7 @@ fn sampled_a_system_that_stays_blocked_does_not_pass() {
                 let has_known_limit = results.any(|(result, info)| {
                     info.kind == InvariantKind::Liveness && result.violation.is_some()
                 });
-                if run.unmet.is_empty() && !has_known_limit {
+                if run.is_met() && !has_known_limit {
                     println!("seed {seed} of {file}");
                     passed.push((protocol, number, seed));
                 }

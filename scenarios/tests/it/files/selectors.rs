@@ -38,7 +38,7 @@ fn crashed(protocol: &str, selector: &str) -> Vec<(String, String)> {
     let nodes = events.map(|event| run.trace.node_list.node_spec(event.node.unwrap()));
     let nodes: Vec<_> = nodes.map(|node| (node.name.clone(), node.kind.clone())).collect();
 
-    let is_reported = run.unmet.iter().any(|why| why.contains("had no effect"));
+    let is_reported = run.unmet().iter().any(|why| why.contains("had no effect"));
     assert_eq!(nodes.is_empty(), is_reported, "{protocol}, {selector}");
     nodes
 }

@@ -32,7 +32,7 @@ fn a_write_survives_the_crash_of_the_leader_in_each_system() {
         let prepared = prepare(&scenario, protocol, None).unwrap();
         for seed in (0..10).chain([scenario.seed()]) {
             assert_eq!(
-                run(&prepared, seed, Recording::Nothing).unmet,
+                run(&prepared, seed, Recording::Nothing).unmet(),
                 [""; 0],
                 "{protocol} {seed}"
             );

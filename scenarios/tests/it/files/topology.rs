@@ -179,7 +179,7 @@ fn one_scenario_runs_on_systems_with_other_nodes() {
     for (system, nodes) in [("raft", 5), ("2pc", 6)] {
         let prepared = prepare(&scenario, system, None).unwrap();
         let run = run(&prepared, 1, Recording::Everything);
-        assert_eq!((run.trace.node_list.len(), run.unmet), (nodes, vec![]), "{system}");
+        assert_eq!((run.trace.node_list.len(), run.unmet()), (nodes, vec![]), "{system}");
         let concrete = scenarios::concrete(&scenario, &prepared, 1).unwrap().to_string();
         let concrete = shipped().parse("concrete", &concrete).unwrap();
         let again =
@@ -245,7 +245,7 @@ fn cut_link_between_rooms_is_healed() {
     let scenario = scenario.with_sets(&words).unwrap();
     let prepared = prepare(&scenario, "raft", None).unwrap();
     let run = run(&prepared, 1, Recording::Nothing);
-    assert_eq!(run.unmet, Vec::<String>::new());
+    assert_eq!(run.unmet(), Vec::<String>::new());
     let cut = run.outcome.faults.iter().find(|fault| fault.kind == "cut").unwrap();
     assert!(cut.injected == 1 && cut.effective > 0, "{cut:?}");
 }

@@ -23,7 +23,7 @@ fn the_scenarios_in_the_pages_meet_their_expectations() {
         let prepared = prepare(&scenario, scenario.systems()[0], None)
             .unwrap_or_else(|problem| panic!("{problem}"));
         for seed in 0..seeds {
-            assert_eq!(run(&prepared, seed, Recording::Nothing).unmet, [""; 0], "{page} {seed}");
+            assert_eq!(run(&prepared, seed, Recording::Nothing).unmet(), [""; 0], "{page} {seed}");
         }
     }
 }

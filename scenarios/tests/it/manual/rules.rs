@@ -91,7 +91,7 @@ fn violated_in(lesson: &str) -> BTreeSet<&'static str> {
     let mut names = BTreeSet::new();
     for system in systems(&scenario) {
         let report = recorded(&system, scenario.seed(), String::new());
-        assert!(report.is_met(), "{lesson}: {:?}", report.unmet);
+        assert!(report.is_met(), "{lesson}: {:?}", report.unmet());
         let violated = report.outcome.invariants.iter().filter(|it| it.violation.is_some());
         names.extend(violated.map(|it| it.name));
     }

@@ -47,7 +47,7 @@ fn scenario_files_have_the_results_of_their_release() {
             let scenario = scenario.with_sets(corrections).unwrap();
             let prepared = prepare(&scenario, scenario.systems()[0], None).unwrap();
             let run = run(&prepared, scenario.seed(), Recording::Nothing);
-            assert_eq!(run.unmet.is_empty(), recorded.expectation == "met", "{argument}");
+            assert_eq!(run.is_met(), recorded.expectation == "met", "{argument}");
             let results = run.outcome.invariants.iter();
             let violated = results.filter(|result| result.violation.is_some());
             let violated: Vec<&str> = violated.map(|result| result.name).collect();
@@ -80,6 +80,21 @@ fn failure_files_violate_their_invariant_again_at_the_same_time() {
             assert_eq!(printed.code, 1);
             assert_eq!(printed.json()[0]["seed"], failure["seed"]);
         }
+    }
+}
+
+#[test]
+fn upgrading_a_failure_of_atomic_commit_stores_its_defaults() {
+    let replay = "replay failures/shrunk.json --no-files --format json";
+    for release in Release::all() {
+        let folder = release.copy();
+        let before = Printed::of(&folder, replay).json();
+
+        Printed::of(&folder, "upgrade failures/shrunk.json");
+
+        let stored: Value = Release(folder.0.clone()).json("failures/shrunk.json");
+        assert!(stored["release"].as_str() > Some("0.1.8"), "{release:?}");
+        assert_eq!(Printed::of(&folder, replay).json()[0]["digest"], before[0]["digest"]);
     }
 }
 

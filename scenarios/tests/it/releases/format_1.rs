@@ -75,8 +75,8 @@ fn run_unchanged(corrected: &Corrected, mutant: Option<&str>) -> Run {
 fn corrected_runs_have_the_documented_causes_and_changes() {
     for corrected in &EARLY_ELECTIONS {
         let argument = corrected.argument;
-        assert!(!run_unchanged(corrected, None).unmet.is_empty(), "{argument}");
-        assert_eq!(run_unchanged(corrected, Some("votes-in-lease")).unmet, [""; 0], "{argument}");
+        assert!(!run_unchanged(corrected, None).unmet().is_empty(), "{argument}");
+        assert_eq!(run_unchanged(corrected, Some("votes-in-lease")).unmet(), [""; 0], "{argument}");
     }
     let facts = run_unchanged(&LATE_REFUSAL, None).outcome.milestones;
     assert_eq!([facts.get("voted-no"), facts.get("cannot-pre-commit")], [None, Some(&1)]);

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use reports::figure_options::FigureOptions;
 use reports::{Report, violation_sentence};
 use sim_engine::{
     Caption, EventKind, FactView, FaultView, Meaning, NodeList, NodeView, Row, UsualStory,
@@ -32,15 +33,18 @@ pub(crate) fn reworded(report: &Report) -> Report {
         words.rename(&mut info.name);
         words.rename(&mut info.short);
     }
-    other.unmet.iter_mut().for_each(|sentence| words.rewrite(sentence));
+    words.figure(&mut other.figure);
+    other.findings.iter_mut().for_each(|finding| words.rewrite(&mut finding.why));
     for result in &mut other.outcome.invariants {
         let old_name = result.name;
         words.rename(&mut result.name);
-        // The entry of an unexpected violation follows the new name.
-        let Some(violation) = &result.violation else { continue };
-        let entry = violation_sentence(old_name, violation);
-        if let Some(index) = report.unmet.iter().position(|unmet| *unmet == entry) {
-            other.unmet[index] = violation_sentence(result.name, violation);
+
+        // The findings on an invariant follow its new name.
+        for finding in other.findings.iter_mut().filter(|finding| finding.name == old_name) {
+            finding.name = result.name.to_owned();
+            if let Some(violation) = &result.violation {
+                finding.why = violation_sentence(result.name, violation);
+            }
         }
     }
     let counts = report.outcome.measurements.counts.iter();
@@ -144,23 +148,26 @@ impl Words<'_> {
         self.rewrite(&mut row.value);
     }
 
+    /// An option that refers to a name follows the new name.
+    fn figure(&mut self, figure: &mut FigureOptions) {
+        let messages = figure.omits.iter_mut().filter(|it| it.starts_with(char::is_uppercase));
+        for name in messages.chain(&mut figure.columns).chain(&mut figure.tags) {
+            self.rewrite(name);
+        }
+
+        if let Some(script) = &mut figure.script {
+            script.stories = Vec::leak(script.stories.iter().map(|it| self.story(*it)).collect());
+            script.expected_facts.iter_mut().for_each(|fact| self.rewrite(fact));
+        }
+    }
+
     /// A meaning that refers to a name follows the new name.
     fn meaning(&mut self, meaning: &Meaning) -> Meaning {
         let mut meaning = meaning.clone();
         match &mut meaning {
             Meaning::AboutMessages(name) | Meaning::AboutFacts(name) => self.rewrite(name),
-            Meaning::Omits(kind) if kind.starts_with(char::is_uppercase) => self.rewrite(kind),
-            Meaning::Columns(names) | Meaning::Tags(names) => {
-                for name in names {
-                    self.rewrite(name);
-                }
-            }
             Meaning::Decisive { caption: Some(caption) } => {
                 *caption = format!("{} {FILLER}", self.backwards(caption));
-            }
-            Meaning::Script { stories, .. } => {
-                *stories =
-                    stories.iter().map(|story| self.story(*story)).collect::<Vec<_>>().leak();
             }
             Meaning::Carries { entry } => self.rewrite(entry),
             Meaning::Slots { row, .. } => self.row(row),

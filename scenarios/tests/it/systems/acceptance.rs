@@ -50,7 +50,7 @@ fn often_exercised(stage: &Stage, seeds: u64) -> Vec<&'static str> {
         }
         let run = run(&stage.prepared, seed, Recording::Nothing);
         // As in a sweep, a fact of `reaches` need not occur in each seed.
-        let unmet = run.unmet.iter().filter(|why| !why.starts_with("no node emitted"));
+        let unmet = run.unmet().iter().filter(|why| !why.starts_with("no node emitted"));
         assert_eq!(unmet.collect::<Vec<_>>(), [""; 0], "{}, seed {seed}", stage.prepared.scenario);
         for invariant in run.outcome.invariants.iter().filter(|it| it.exercised > 0) {
             *counts.entry(invariant.name).or_default() += 1;
@@ -113,7 +113,7 @@ fn random_settings_reach_every_value_and_violate_nothing() {
                 missing.retain(|(name, wanted)| !(path.ends_with(name) && value == wanted));
             }
             if seed < SEEDS_OF_SETTINGS {
-                let unmet = run(&drawn.prepared, seed, Recording::Nothing).unmet.into_iter();
+                let unmet = run(&drawn.prepared, seed, Recording::Nothing).unmet().into_iter();
                 failures.extend(unmet.map(|why| format!("{} {seed}: {why}", prepared.scenario)));
             }
         }

@@ -24,7 +24,7 @@ fn every_scenario_meets_its_expectation_at_other_seeds() {
     for (scenario, prepared) in every_system() {
         let name = scenario.label();
         for seed in SEEDS {
-            for why in run(&prepared, seed, Recording::Nothing).unmet {
+            for why in run(&prepared, seed, Recording::Nothing).unmet() {
                 writeln!(failures, "{name} {} seed {seed}: {why}", prepared.system).unwrap();
             }
         }
@@ -51,7 +51,7 @@ fn every_regression_file_meets_its_expectation() {
         let name = file.to_str().unwrap();
         for scenario in shipped().load(name).unwrap().with_variants().unwrap() {
             for prepared in systems(&scenario) {
-                let mut unmet = run(&prepared, scenario.seed(), Recording::Nothing).unmet;
+                let mut unmet = run(&prepared, scenario.seed(), Recording::Nothing).unmet();
                 if NEVER_RECOVER.iter().any(|own| scenario.argument().ends_with(own)) {
                     let undecided = unmet.extract_if(.., |why| why.contains("is undecided"));
                     assert!(undecided.count() > 0, "{name}");

@@ -4,10 +4,10 @@
 
 use std::path::Path;
 
+use reports::findings::{Subject, Weight};
 use scenarios::registry::shipped;
 use scenarios::{Scenario, prepare, run};
 use serde_json::{Value, json};
-use sim_engine::verdict::{Subject, Weight};
 use sim_engine::{Recording, Rng, RngPurpose, Status};
 
 use crate::support::folder::Folder;
@@ -34,7 +34,7 @@ fn status_of(run: &scenarios::Run, invariant: &str) -> Status {
 
 /// Why the recovery of a run was not checked, if it has that remark.
 fn why_unchecked(run: &scenarios::Run) -> Option<&str> {
-    let mut findings = run.trace.findings().iter();
+    let mut findings = run.findings.iter();
     findings.find(|it| it.subject == Subject::UncheckedRecovery).map(|it| it.name.as_str())
 }
 
@@ -111,7 +111,7 @@ fn an_unchecked_recovery_names_the_fault_that_remains() {
         for seed in 0..5 {
             let run = run_file(&script(protocol, &fault), seed, Recording::Nothing);
 
-            assert_eq!(run.unmet, [""; 0], "{protocol}");
+            assert_eq!(run.unmet(), [""; 0], "{protocol}");
             assert_eq!(why_unchecked(&run), Some(reason), "{protocol} {seed}");
         }
     }
@@ -141,7 +141,7 @@ fn a_client_that_cannot_leave_a_lost_server_is_not_blamed() {
         file["nodes"][0]["role"]["client"] = client;
 
         let run = run_file(&file, 0, Recording::Nothing);
-        assert_eq!(run.unmet, [""; 0], "{protocol}");
+        assert_eq!(run.unmet(), [""; 0], "{protocol}");
 
         let reason = if protocol == "elasticsearch" {
             "n2, which can't reply to it"
@@ -157,7 +157,7 @@ fn a_server_that_nobody_hears_only_excuses_a_client_that_cannot_leave_it() {
     let mut file = script("quorum-primary", &json!({ "cut": { "from": "n1" } }));
     let reasons = |file: &Value| -> Vec<String> {
         let runs = (0..20).map(|seed| run_file(file, seed, Recording::Nothing));
-        runs.inspect(|run| assert_eq!(run.unmet, [""; 0]))
+        runs.inspect(|run| assert_eq!(run.unmet(), [""; 0]))
             .filter_map(|run| why_unchecked(&run).map(str::to_owned))
             .collect()
     };
@@ -170,7 +170,7 @@ fn a_server_that_nobody_hears_only_excuses_a_client_that_cannot_leave_it() {
 #[test]
 fn a_crashed_client_of_redis_cluster_is_not_taken_for_a_master() {
     let run = run_file(&script("redis-cluster", &json!({ "crash": "c1" })), 0, Recording::Nothing);
-    assert_eq!(run.unmet, [""; 0]);
+    assert_eq!(run.unmet(), [""; 0]);
 }
 
 #[test]
@@ -184,7 +184,7 @@ fn a_known_limit_in_the_epilogue_is_counted_unless_the_property_must_hold() {
     });
     let weight = |file: &Value| {
         let run = run_file(file, 0, Recording::Nothing);
-        let mut findings = run.trace.findings().iter();
+        let mut findings = run.findings.iter();
         findings.find(|it| it.subject == Subject::Violation).map(|it| it.weight)
     };
     assert_eq!(weight(&file), Some(Weight::Counted));
@@ -267,7 +267,11 @@ fn sampled_correct_protocols_recover_from_generated_scripts() {
             let without = run_file(&file, seed, Recording::Nothing);
             file.as_object_mut().unwrap().remove("epilogue");
 
-            assert!(with.unmet.len() <= without.unmet.len(), "{file} {seed}: {:?}", with.unmet);
+            assert!(
+                with.unmet().len() <= without.unmet().len(),
+                "{file} {seed}: {:?}",
+                with.unmet()
+            );
             let held = |run: &scenarios::Run| {
                 run.outcome.invariants.iter().filter(|it| it.status() == Status::Held).count()
             };

@@ -58,7 +58,7 @@ impl<N: Node> Simulation<N> {
             notes.history = Some(self.history.clone());
             self.conclude()
         };
-        trace.node_list.trace_notes.run.get_or_insert_default().epilogue = Some(notes);
+        trace.run.get_or_insert_default().epilogue = Some(notes);
         (outcome, trace)
     }
 

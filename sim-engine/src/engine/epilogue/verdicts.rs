@@ -52,6 +52,7 @@ impl Ending<'_> {
             // What the script has shown remains true if the epilogue can't check it again.
             if result.violation.is_some() || of_script.status() != Status::Held {
                 result.is_undecided = of_script.is_undecided;
+                result.overtime = of_script.overtime;
                 *of_script = result;
             }
             has_verdict |= of_script.status() == Status::Held;

@@ -96,10 +96,11 @@ impl<N: Node> Simulation<N> {
     /// Waits for the condition of a step.
     pub(super) fn wait_for_condition(&mut self, step_index: u32) {
         let Some(condition) = self.condition(step_index) else { return };
+        let step = &self.plan.steps[usize::try_from(step_index).unwrap_or(0)];
         let waiting = Waiting {
             step: step_index,
             count: condition.count.max(1),
-            until: self.options.step(step_index).waits_until.unwrap_or(Instant::NEVER),
+            until: step.waits_until.unwrap_or(Instant::NEVER),
             is_for_delivery: matches!(condition.what, Occurrence::Delivered { .. }),
         };
         self.plan.waiting.awaits_delivery |= waiting.is_for_delivery;

@@ -77,7 +77,8 @@ impl Interceptions {
 impl<N: Node> Simulation<N> {
     /// Takes over the faults that a new run is given.
     pub(in crate::engine) fn begin_interceptions(&mut self) {
-        for interception in self.options.all_interceptions() {
+        let added = std::mem::take(&mut self.options.interceptions);
+        for interception in self.plan.interceptions_of_steps().into_iter().chain(added) {
             self.intercept(interception);
         }
         if self.options.is_watched {

@@ -67,9 +67,8 @@ impl LateMessage {
 
 impl<N: Node> Simulation<N> {
     /// Notes the filter that a step `hold` has just added.
-    pub(super) fn note_hold(&mut self, step: u32) {
+    pub(super) fn note_hold(&mut self, until: Option<HoldUntil>) {
         if let Some(filter) = self.network.filters.first() {
-            let until = self.options.step(step).holds_until;
             self.plan.late.rules.insert(0, (filter.clone(), until));
         }
     }

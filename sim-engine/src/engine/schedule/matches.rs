@@ -52,7 +52,7 @@ impl<N: Node> Simulation<N> {
                     .chain(&release.to)
                     .for_each(|selector| drop(resolve(selector, &[])));
             }
-            Action::Mark => {}
+            Action::Shorten(_) | Action::Intercept(_) | Action::Mark => {}
         }
         all
     }

@@ -19,15 +19,16 @@ mod watch;
 use std::collections::BTreeMap;
 
 use super::Simulation;
-use crate::compat::action_name;
 use crate::engine::code;
 use crate::engine::queue::Kind;
 use crate::id::{EventId, NodeId};
 use crate::network::{Filter, FilterAction};
 use crate::protocol::invariants::Window;
-use crate::protocol::node::{Node, Payload, Timer, TimerLimit};
+use crate::protocol::node::{Interception, Node, Payload, Timer};
 use crate::scenario::faults::Fault;
-use crate::scenario::{Action, Direct, PlannedOperation, Release, Selector, Step, Trigger};
+use crate::scenario::{
+    Action, Direct, PlannedOperation, Release, Selector, Step, TimerLimit, Trigger,
+};
 use crate::trace::EventKind;
 use captions::TriggerDetails;
 use conditions::WaitingSteps;
@@ -87,6 +88,18 @@ impl<A> Plan<A> {
         }
     }
 
+    /// The faults of the `intercept` steps. Each names its step, if that must have an effect.
+    fn interceptions_of_steps(&self) -> Vec<Interception> {
+        let mut interceptions = Vec::new();
+        for (index, step) in (0_u32..).zip(&self.steps) {
+            if let Action::Intercept(interception) = step.action {
+                let step = (!step.may_miss).then_some(index);
+                interceptions.push(Interception { step, ..interception });
+            }
+        }
+        interceptions
+    }
+
     /// The number of steps. Greater indexes refer to scheduled ends.
     pub(super) fn len(&self) -> usize {
         self.steps.len()
@@ -139,7 +152,6 @@ impl<N: Node> Simulation<N> {
         let no_node_is_bound = self.bind(&step.bind);
         let is_complete = self.name_nodes_of_command(&mut step.action);
         let say = if is_first { step.say.clone() } else { None };
-        let options = self.options.step(step_index);
         record!(
             self,
             event,
@@ -148,7 +160,7 @@ impl<N: Node> Simulation<N> {
             EventKind::Step {
                 step: step_index,
                 say: say.and_then(|say| self.fill_caption(step_index, &say)),
-                did: action_name(&step.action, &options).to_owned(),
+                did: step.action.kind().to_owned(),
                 meant: self.meant(&step.action),
             }
         );
@@ -156,18 +168,15 @@ impl<N: Node> Simulation<N> {
             declare!(self, event, self.meanings_of_action(&step.action));
         }
         if let Action::Fault(Fault::Restart(restart)) = &step.action
-            && options.changes_addresses
+            && step.changes_addresses
         {
             self.change_addresses(&restart.nodes);
         }
-        if let Some(limit) = options.timer_limit {
-            self.shorten_timers(limit, event);
-        }
         let changed = if is_complete { self.apply_action(&step.action, event) } else { 0 };
-        if is_complete
-            && matches!(&step.action, Action::Direct(rule) if rule.action == FilterAction::Hold)
+        if let Action::Direct(rule) = &step.action
+            && rule.action == FilterAction::Hold
         {
-            self.note_hold(step_index);
+            self.note_hold(rule.until);
         }
         if is_first {
             self.note_requests(step_index, &step);
@@ -280,7 +289,12 @@ impl<N: Node> Simulation<N> {
                 }
                 started
             }
-            Action::Mark => 1,
+            Action::Shorten(limit) => {
+                self.shorten_timers(limit.clone(), event);
+                1
+            }
+            // An interception is armed when the run begins.
+            Action::Intercept(_) | Action::Mark => 1,
         }
     }
 

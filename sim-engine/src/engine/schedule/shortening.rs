@@ -2,7 +2,8 @@
 
 use crate::engine::Simulation;
 use crate::id::{EventId, NodeId};
-use crate::protocol::node::{Node, Timer, TimerLimit};
+use crate::protocol::node::{Node, Timer};
+use crate::scenario::TimerLimit;
 use crate::time::Duration;
 
 impl<N: Node> Simulation<N> {

@@ -358,59 +358,9 @@ pub enum Meaning {
         /// Its label.
         text: String,
     },
-    /// First event: the nodes that have a lane, from top to bottom.
-    Lanes(Vec<NodeId>),
-    /// First event: tables show only these named values, beside the logs if there are any.
-    Columns(Vec<String>),
-    /// First event: tags on the lanes show these named values, wherever they change.
-    Tags(Vec<String>),
-    /// First event: the figure omits a part such as `lens` or `tables`, or the messages of this
-    /// [kind](super::Payload::kind). Decisive events stay.
-    Omits(String),
-    /// The first event of a trace: the figure shows this time. It chooses a missing end itself.
-    Window {
-        /// The begin.
-        from: Option<Instant>,
-        /// The end.
-        until: Option<Instant>,
-    },
-    /// The first event of a trace: whether the figure is drawn to scale, without messages.
-    ToScale(bool),
-    /// The first event of a trace: the figure has this caption, and only those that are so named.
-    Tells {
-        /// The name of a fact, or another kind of caption such as `fault`.
-        event: Box<str>,
-        /// Of several such events, it is the nearest to this time.
-        at: Instant,
-        /// Replaces its sentence.
-        say: Option<Box<str>>,
-        /// A word beside its number.
-        label: Option<Box<str>>,
-        /// Its node, if that is known.
-        node: Option<NodeId>,
-    },
-    /// First event: the run follows a script, and is drawn as one incident unless it is a lesson.
-    #[doc(hidden)]
-    Script {
-        /// Those of its protocol.
-        stories: &'static [super::UsualStory],
-        /// The events of the scenario's `figure` that have occurred; `None` without a `figure`.
-        chosen: Option<Vec<EventId>>,
-    },
-    /// First event: the result of a lesson in one sentence, with the values of this run.
-    #[doc(hidden)]
-    Concludes(String),
     /// Decisive event: the player stops before it, and asks the student.
     #[doc(hidden)]
     Asks(Box<Question>),
-    /// First event: the figure shows the waits of an outage.
-    #[doc(hidden)]
-    ShowsOutage {
-        /// The client that has the outage.
-        client: NodeId,
-        /// The name of each host, with its nodes.
-        hosts: Vec<(String, Vec<NodeId>)>,
-    },
 
     // Others.
     /// Step of a node, see [`Effects::explain`](super::Effects::explain): a rule keeps the system

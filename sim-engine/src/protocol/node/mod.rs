@@ -49,10 +49,9 @@ mod never;
 mod node_list;
 mod operation;
 mod outage;
-mod run_options;
+mod run_notes;
 mod story;
 mod topics;
-mod trace_notes;
 mod view;
 mod wait;
 
@@ -83,12 +82,10 @@ pub use node_list::{NodeList, NodeSpec};
 pub use operation::{ClientCommand, Ending, Key, Operation, Reply};
 pub(crate) use outage::CLIENT_CRASHED;
 pub use outage::Outage;
-pub(crate) use run_options::TimerLimit;
-pub use run_options::{RunOptions, StepOptions};
+pub use run_notes::Turmoil;
+pub(crate) use run_notes::{Omitted, RunNotes};
 pub use story::{StoryEvent, UsualStory};
 pub use topics::Topics;
-pub use trace_notes::Turmoil;
-pub(crate) use trace_notes::{Omitted, RunNotes};
 pub use view::{
     Caption, Cell, Detail, FactView, Lexicon, Mark, NodeView, RoleClass, Row, Standing, Tone,
 };

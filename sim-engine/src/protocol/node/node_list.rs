@@ -1,15 +1,10 @@
 //! The nodes of a run. The members of a cluster are part of the protocol's own state.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::{Hash, Hasher};
-use std::ops::Range;
 use std::sync::Arc;
 
 use super::environment::Environment;
-use super::interception::{HoldUntil, Interception};
-use super::run_options::RunOptions;
-use super::trace_notes::TraceNotes;
 use crate::id::NodeId;
 use crate::time::{Duration, Instant};
 
@@ -37,45 +32,6 @@ pub struct NodeList<R> {
     /// The longest round trip without faults, for the defaults of timeouts.
     #[doc(hidden)]
     pub round_trip: Duration,
-    /// The `Protocol::ADDED_VALUES` that the scenario has chosen.
-    #[doc(hidden)]
-    pub added_values: Vec<(&'static str, &'static str)>,
-
-    // `Spec` and `Trace` cannot gain fields, so their lists carry these two; see `compat`.
-    pub(crate) options: Option<Box<RunOptions>>,
-    pub(crate) trace_notes: TraceNotes,
-
-    // The options of release 0.1.7. Only `compat` reads them.
-    #[doc(hidden)]
-    #[deprecated = "use `options_mut`"]
-    pub moving_steps: Vec<u32>,
-    #[doc(hidden)]
-    #[deprecated = "use `options_mut`"]
-    pub waits_end: BTreeMap<u32, Instant>,
-    #[doc(hidden)]
-    #[deprecated = "use `options_mut`"]
-    pub holds_until: BTreeMap<u32, HoldUntil>,
-    #[doc(hidden)]
-    #[deprecated = "use `options_mut`"]
-    pub detailed: Option<Vec<Range<Instant>>>,
-    #[doc(hidden)]
-    #[deprecated = "use `options_mut`"]
-    pub interceptions: Vec<Interception>,
-    #[doc(hidden)]
-    #[deprecated = "use `options_mut`"]
-    pub is_watched: bool,
-    #[doc(hidden)]
-    #[deprecated = "use `options_mut`"]
-    pub rely_on_disks: &'static [&'static str],
-    #[doc(hidden)]
-    #[deprecated = "use `options_mut`"]
-    pub checks_every_step: bool,
-    #[doc(hidden)]
-    #[deprecated = "use `options_mut`"]
-    pub panic_message: Option<fn() -> String>,
-    #[doc(hidden)]
-    #[deprecated = "use `options_mut`"]
-    pub is_proxied: bool,
 }
 
 impl<R: PartialEq> PartialEq for NodeList<R> {
@@ -105,27 +61,9 @@ impl<R> NodeList<R> {
     /// # Panics
     ///
     /// Panics if there are more than 65,535 nodes.
-    #[expect(deprecated, reason = "the released fields need values")]
     pub fn new(node_specs: Vec<NodeSpec<R>>) -> Self {
         assert!(u16::try_from(node_specs.len()).is_ok(), "a run has at most 65,535 nodes");
-        Self {
-            node_specs,
-            environment: Arc::default(),
-            round_trip: Duration::ZERO,
-            added_values: Vec::new(),
-            options: None,
-            trace_notes: TraceNotes::default(),
-            moving_steps: Vec::new(),
-            waits_end: BTreeMap::new(),
-            holds_until: BTreeMap::new(),
-            detailed: None,
-            interceptions: Vec::new(),
-            is_watched: false,
-            rely_on_disks: &[],
-            checks_every_step: false,
-            panic_message: None,
-            is_proxied: false,
-        }
+        Self { node_specs, environment: Arc::default(), round_trip: Duration::ZERO }
     }
 
     /// Returns `true` if this list of an embedded protocol has the current faults of its host.
@@ -176,12 +114,6 @@ impl<R> NodeList<R> {
     /// in place of the handshake of a new connection, which no earlier incarnation can answer.
     pub fn incarnation(&self, id: NodeId) -> u32 {
         self.environment.incarnations.get(&id).copied().unwrap_or(0)
-    }
-
-    /// Returns `true` if the scenario has chosen this one of the protocol's added values.
-    #[doc(hidden)]
-    pub fn has_added_value(&self, value: (&'static str, &'static str)) -> bool {
-        self.added_values.contains(&value)
     }
 
     /// Returns `true` if a node has restarted at this time or later.

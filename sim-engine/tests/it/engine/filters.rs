@@ -5,7 +5,14 @@ use sim_engine::{Action, Direct, FilterAction, Release, Step, Trigger};
 use crate::common::{Act, Do, at, lines, partition, play, step, tell, whom};
 
 fn direct(ms: u64, action: FilterAction, count: Option<u32>) -> Step<Do> {
-    let direct = Direct { action, kind: None, from: Some(whom("n0")), to: Some(whom("n1")), count };
+    let direct = Direct {
+        action,
+        kind: None,
+        from: Some(whom("n0")),
+        to: Some(whom("n1")),
+        count,
+        until: None,
+    };
     step(Trigger::At(at(ms)), Action::Direct(direct))
 }
 
@@ -106,6 +113,7 @@ fn directive_can_match_message_kind() {
         from: None,
         to: None,
         count: None,
+        until: None,
     };
     let seen = arrivals(vec![
         step(Trigger::At(at(5)), Action::Direct(only_balls)),

@@ -252,6 +252,7 @@ fn fault_within_recovery_window_suspends_liveness() {
         from: Some(whom("n1")),
         to: None,
         count: None,
+        until: None,
     });
     assert_eq!(status([window(), Step::at(at(130), hold.clone())]), Status::Suspended);
     assert_eq!(

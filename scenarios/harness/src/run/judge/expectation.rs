@@ -231,7 +231,7 @@ impl Expectation {
     /// True if it expects or accepts this violation of an invariant.
     pub(crate) fn allows(&self, invariant: &str, violation: &ViolationRecord) -> bool {
         self.may_violate(invariant)
-            || violation.exemption.is_some_and(|reason| self.accepts_limit(invariant, reason))
+            || (violation.exemption.is_some() && self.accepts_limit(invariant, violation.limit))
             || self.is_explained_in_epilogue(invariant, violation)
     }
 
@@ -271,10 +271,10 @@ impl Expectation {
         self.expect.holds.names().iter().any(|name| name == invariant)
     }
 
-    /// True if it accepts a violation of an invariant that has this reason as its proven cause.
+    /// True if it accepts a violation of an invariant that the limit with this name has caused.
     /// `docs/expectations.md` has these rules as a table.
-    fn accepts_limit(&self, invariant: &str, reason: &str) -> bool {
-        let cause = self.classify(reason);
+    fn accepts_limit(&self, invariant: &str, limit: Option<&str>) -> bool {
+        let cause = self.classify(limit);
         let (is_wide, adds_faults) = match self.scope {
             Scope::File | Scope::Explored => (false, false),
             Scope::Wide { adds_faults } => (true, adds_faults),
@@ -298,14 +298,13 @@ impl Expectation {
         }
     }
 
-    fn classify(&self, reason: &str) -> Cause {
-        let Some(limit) = self.limit_of_setting(reason) else { return Cause::KnownLimit };
+    fn classify(&self, name: Option<&str>) -> Cause {
+        let limit = self.limits.iter().find(|limit| Some(limit.name) == name);
+        let Some(limit) = limit.filter(|limit| !limit.settings.is_empty()) else {
+            return Cause::KnownLimit;
+        };
         let is_changed = limit.settings.iter().any(|name| self.changed_settings.contains(name));
         if is_changed { Cause::ChangedSetting } else { Cause::DefaultSetting }
-    }
-
-    fn limit_of_setting(&self, reason: &str) -> Option<&Limit> {
-        self.limits.iter().find(|limit| limit.reason == reason && !limit.settings.is_empty())
     }
 
     /// Names the settings that give an invariant up, and says why. `exemption` is that of its
@@ -317,16 +316,16 @@ impl Expectation {
     ) -> Option<String> {
         let of_each_run = self.given_up.iter().find(|exempt| exempt.invariant == invariant);
         let reason = exemption.or(of_each_run.map(|exempt| exempt.reason))?;
-        let limit = self.limit_of_setting(reason)?;
+        let limit = self.limits.iter().find(|it| it.reason == reason && !it.settings.is_empty())?;
 
         let explanation = limit.explanation.as_deref().unwrap_or(reason);
-        Some(reports::compat::given_up_sentence(&quoted(limit.settings), explanation))
+        Some(reports::findings::given_up_sentence(&quoted(limit.settings), explanation))
     }
 
     /// The sentence about the setting or the known limit that has caused a violation.
     pub(crate) fn cause(&self, invariant: &str, exemption: Option<&str>) -> Option<String> {
         let setting = self.blame_settings(invariant, exemption);
-        setting.or_else(|| Some(reports::compat::known_limit_sentence(exemption?, None)))
+        setting.or_else(|| Some(reports::findings::known_limit_sentence(exemption?, None)))
     }
 
     /// True if the name of an invariant in `exemptions` would accept its known limits.
@@ -350,7 +349,7 @@ impl Expectation {
         for result in &outcome.invariants {
             if let Some(violation) = &result.violation
                 && let Some(reason) = violation.exemption
-                && (self.accepts_limit(result.name, reason)
+                && (self.accepts_limit(result.name, violation.limit)
                     || self.is_explained_in_epilogue(result.name, violation))
             {
                 accepted.push(Exemption { invariant: result.name, reason });

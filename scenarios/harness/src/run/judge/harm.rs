@@ -3,8 +3,8 @@
 //! Many real systems promise neither fresh reads nor progress, so no invariant forbids this harm.
 //! It is counted, and does not fail a run.
 
+use reports::findings::{Finding, Subject, Weight};
 use serde_json::Value;
-use sim_engine::verdict::{Finding, Subject, Weight};
 use sim_engine::{InvariantResult, Outcome, Status};
 
 use super::expectation::{Expectation, Scope};

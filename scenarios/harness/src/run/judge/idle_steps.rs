@@ -1,7 +1,7 @@
 //! Finds the steps of a scenario that did not do what they say.
 
+use reports::findings::{Finding, Subject, Weight};
 use sim_engine::Outcome;
-use sim_engine::verdict::{Finding, Subject, Weight};
 
 use super::expectation::{Expectation, Line};
 use crate::document::quoted;

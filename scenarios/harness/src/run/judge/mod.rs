@@ -28,13 +28,12 @@ mod harm;
 mod idle_steps;
 mod unserved;
 
-use reports::compat::{stopped_sentence, undecided_sentence};
+use reports::findings::{Finding, Subject, Weight};
+use reports::findings::{stopped_sentence, undecided_sentence};
 use reports::sweep::late_sentence;
 use reports::violation_sentence;
-use sim_engine::verdict::{Finding, Subject, Weight};
-use sim_engine::{InvariantResult, Operation, Outcome, Status, ViolationRecord};
+use sim_engine::{Inconclusive, InvariantResult, Operation, Outcome, Status, ViolationRecord};
 
-use super::compat::noted_reason;
 use super::incident::{Deviation, Observations};
 use expectation::{Expectation, Scope};
 use harm::judge_harm;
@@ -254,8 +253,14 @@ fn judge_operations(expectation: &Expectation, outcome: &Outcome, findings: &mut
 
 /// The reason why a run has inconclusive checks.
 pub(crate) fn why_undecided(outcome: &Outcome) -> String {
-    if let Some(reason) = noted_reason(outcome) {
-        return reason;
+    match outcome.inconclusive {
+        Some(Inconclusive::Lag(lag)) => {
+            return format!("the simulator lagged by {} ms", lag.as_millis());
+        }
+        Some(Inconclusive::Unserved) => {
+            return "no request of a type that it needs succeeded".to_owned();
+        }
+        None => {}
     }
 
     let mut operations = outcome.history.operations.iter();

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_engine::verdict::{Finding, Subject, Weight};
+use reports::findings::{Finding, Subject, Weight};
 use sim_engine::{Duration, Ending, Instant, Key, NodeId, Operation, OperationRecord, Outcome};
 
 use super::expectation::{Expectation, Scope};

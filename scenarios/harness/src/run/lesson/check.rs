@@ -1,6 +1,7 @@
 //! Checks the `figure` of a scenario file against its nodes and its protocol.
 
-use sim_engine::{Instant, Meaning, NodeId};
+use reports::figure_options::{FigureOptions, ShownOutage};
+use sim_engine::{Instant, NodeId};
 
 use super::{CaptionedStep, Entry, Lesson, Measure, Wanted, questions, values};
 use crate::document::{Complaint, Path, nearest, suggest};
@@ -46,7 +47,8 @@ pub(crate) fn check(
         return Err(Complaint::new(&root.key("shows"), what));
     }
     let outage = figure.outage.as_ref().map(|file| outage(file, names, &root.key("outage")));
-    let mut lesson = Lesson { outage: outage.transpose()?, ..Lesson::default() };
+    let outage = outage.transpose()?;
+    let mut lesson = Lesson::default();
     for (index, shown) in figure.shows.iter().enumerate() {
         let path = root.key("shows").index(index);
         if !applies(file, shown, system, &path)? {
@@ -68,36 +70,32 @@ pub(crate) fn check(
     }
     lesson.questions = questions::check(figure, &lesson.entries, names, &root.key("questions"))?;
     let is_one_protocol = file.systems.iter().all(|other| other.protocol == names.entry.name);
-    lesson.options = super::layout::axis(figure, file.duration, &root)?;
-    lesson.options.extend(super::layout::captions(figure, names, is_one_protocol, &root)?);
+    let axis = super::layout::axis(figure, file.duration, &root)?;
+    lesson.options = FigureOptions {
+        captions: super::layout::captions(figure, names, is_one_protocol, &root)?,
+        columns: figure.columns.clone(),
+        tags: figure.tags.clone(),
+        outage,
+        ..axis
+    };
     lesson.is_wordless = figure.omits.iter().any(|part| part == "words");
     lesson.chooses_events = file.has_figure() || figure.outage.is_some();
     for (index, word) in figure.omits.iter().enumerate() {
         let known = PARTS.iter().chain(names.entry.messages).copied();
         if known.clone().any(|known| known == word) {
-            lesson.options.push(Meaning::Omits(word.clone()));
+            lesson.options.omits.push(word.clone());
         } else if is_one_protocol {
             let path = root.key("omits").index(index);
             return Err(Complaint::unknown(&path, "part or message", word, known));
         }
     }
-    if !figure.lanes.is_empty() {
-        let mut lanes = Vec::new();
-        for (index, name) in figure.lanes.iter().enumerate() {
-            match nodes(name, names, &root.key("lanes").index(index)) {
-                Ok(nodes) => lanes.extend(nodes),
-                // Another system may have that node.
-                Err(_) if !is_one_protocol => {}
-                Err(complaint) => return Err(complaint),
-            }
+    for (index, name) in figure.lanes.iter().enumerate() {
+        match nodes(name, names, &root.key("lanes").index(index)) {
+            Ok(nodes) => lesson.options.lanes.extend(nodes),
+            // Another system may have that node.
+            Err(_) if !is_one_protocol => {}
+            Err(complaint) => return Err(complaint),
         }
-        lesson.options.push(Meaning::Lanes(lanes));
-    }
-    if !figure.columns.is_empty() {
-        lesson.options.push(Meaning::Columns(figure.columns.clone()));
-    }
-    if !figure.tags.is_empty() {
-        lesson.options.push(Meaning::Tags(figure.tags.clone()));
     }
     Ok(lesson)
 }
@@ -141,7 +139,7 @@ fn captioned_step(file: &ScenarioFile, system: &str, position: usize) -> Option<
     Some(CaptionedStep { position, template })
 }
 
-fn outage(file: &OutageFile, names: &Names<'_>, path: &Path) -> Result<Meaning, Complaint> {
+fn outage(file: &OutageFile, names: &Names<'_>, path: &Path) -> Result<ShownOutage, Complaint> {
     let [client] = names.clients(&file.client, &path.key("client"))?[..] else {
         return Err(Complaint::new(&path.key("client"), "`client` must name one client"));
     };
@@ -153,7 +151,7 @@ fn outage(file: &OutageFile, names: &Names<'_>, path: &Path) -> Result<Meaning, 
         }
         hosts.push((host.clone(), ids));
     }
-    Ok(Meaning::ShowsOutage { client, hosts })
+    Ok(ShownOutage { client, hosts })
 }
 
 fn applies(

@@ -1,6 +1,6 @@
 //! The decisive events of a lesson: checked against a protocol, and found in its runs.
 //!
-//! They are matched against the finished trace, and reach `reports` as meanings.
+//! They are matched against the finished trace, and reach `reports` as meanings of those events.
 
 mod check;
 mod find;
@@ -10,6 +10,7 @@ mod values;
 
 use std::collections::BTreeMap;
 
+use reports::figure_options::{FigureOptions, Script};
 use sim_engine::{Instant, Meaning, NodeId, Trace, UsualStory};
 
 use crate::file::QuestionFile;
@@ -27,11 +28,9 @@ pub(crate) struct Lesson {
     pub(super) chooses_events: bool,
     /// True if its events are drawn as those of a changed lesson.
     is_wordless: bool,
-    /// What applies to any run: lanes, omissions, the columns of tables, the window and the
-    /// captions.
-    options: Vec<Meaning>,
-    /// Selects the figure of an outage, which is no lesson.
-    outage: Option<Meaning>,
+    /// What applies to any run: lanes, omissions, the columns of tables, the window, the captions
+    /// and the outage.
+    options: FigureOptions,
 }
 
 /// An entry of `figure.shows`.
@@ -105,17 +104,16 @@ fn add(trace: &mut Trace, index: usize, meaning: Meaning) {
 }
 
 impl Lesson {
-    /// Marks what the figure shows in a trace. The layout applies to any run. The words apply to
-    /// the file's own run, and those of `shows` also to another one that has all its events.
-    pub(super) fn declare(&self, trace: &mut Trace, premise: Premise) {
-        for mut option in self.options.iter().cloned() {
-            if let Meaning::Tells { say, label, .. } = &mut option
-                && !premise.is_own
-            {
-                *say = None;
-                *label = None;
+    /// Marks what the figure shows in a trace, and returns its options. The layout applies to any
+    /// run. The words apply to the file's own run, and those of `shows` also to another one that has
+    /// all its events.
+    pub(super) fn declare(&self, trace: &mut Trace, premise: Premise) -> FigureOptions {
+        let mut options = self.options.clone();
+        if !premise.is_own {
+            for caption in &mut options.captions {
+                caption.say = None;
+                caption.label = None;
             }
-            add(trace, 0, option);
         }
 
         let found = find::all(&self.entries, trace);
@@ -128,14 +126,14 @@ impl Lesson {
                     Meaning::Table { at, title: reports::figure::PLAIN_TABLE.to_owned() },
                 );
             }
-            return;
+            return options;
         }
 
         // The conclusion and the questions are about the whole lesson.
         let mut of_whole = Vec::new();
         if is_whole && premise.is_met {
-            let result = self.result.as_ref().and_then(|template| found.result(template, trace));
-            of_whole.extend(result.map(|result| (0, Meaning::Concludes(result))));
+            options.result =
+                self.result.as_ref().and_then(|template| found.result(template, trace));
             of_whole.extend(
                 self.questions.iter().filter_map(|(_, it)| questions::ask(it, &found, trace)),
             );
@@ -143,37 +141,28 @@ impl Lesson {
         for (index, meaning) in found.marked.into_iter().chain(of_whole) {
             add(trace, index, meaning);
         }
+        options
     }
 
-    /// Marks the run of a script. Its figure keeps the decisive events that occur, also if the
-    /// lesson does not apply.
-    pub(super) fn declare_script(
+    /// Describes the run of a script. Its figure keeps the decisive events that occur, also if the
+    /// lesson does not apply. The figure of an outage tells no incident.
+    pub(super) fn script(
         &self,
         stories: &'static [UsualStory],
         expected_facts: &[String],
-        trace: &mut Trace,
+        trace: &Trace,
         premise: Premise,
-    ) {
-        if self.outage.is_some() {
-            return;
+    ) -> Option<Script> {
+        if self.options.outage.is_some() {
+            return None;
         }
+
         // The title of a file that fails by itself names an incident, and claims no lesson.
-        let is_lesson =
+        let has_figure =
             !self.entries.is_empty() && (premise.is_met || !premise.is_own || self.is_wordless);
-        let chosen = is_lesson.then(|| find::occurring(&self.entries, trace).events);
-        add(trace, 0, Meaning::Script { stories, chosen });
-
-        // On the first event, this meaning says what the whole script is about.
-        for fact in expected_facts {
-            add(trace, 0, Meaning::AboutFacts(fact.clone()));
-        }
-    }
-
-    /// Selects the figure of an outage. It needs no particular events, so any run can have it.
-    pub(super) fn declare_outage(&self, trace: &mut Trace) {
-        if let Some(outage) = &self.outage {
-            add(trace, 0, outage.clone());
-        }
+        let chosen =
+            if has_figure { find::occurring(&self.entries, trace).events } else { Vec::new() };
+        Some(Script { stories, has_figure, chosen, expected_facts: expected_facts.to_vec() })
     }
 
     /// The positions of the questions for which a trace with all entries has no answer.

@@ -1,7 +1,7 @@
 //! Runs the losses of `expect.survives`, and explains the first outage that is too long.
 
 use reports::Report;
-use reports::compat::stopped_sentence;
+use reports::findings::stopped_sentence;
 use reports::formats::{OutageReason, outage_reasons};
 use reports::times::spoken;
 use serde_json::Value;

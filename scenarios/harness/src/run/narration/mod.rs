@@ -4,6 +4,7 @@ pub(super) mod captions;
 pub(super) mod subjects;
 pub(super) mod subtitle;
 
+use reports::figure_options::FigureOptions;
 use sim_engine::{Meaning, Trace, UsualStory};
 
 use super::lesson::{Lesson, Premise};
@@ -28,24 +29,24 @@ impl Narration {
         subjects::declare(&self.subjects, trace);
     }
 
-    /// Adds to the trace of a recorded run what the file says about its figure.
+    /// Adds to a recorded run what the file says about its figure.
     pub(super) fn declare_figure(&self, prepared: &Prepared, seed: u64, run: &mut Run) {
-        let premise = Premise { is_own: self.own_seed == Some(seed), is_met: run.unmet.is_empty() };
+        let premise = Premise { is_own: self.own_seed == Some(seed), is_met: run.is_met() };
         let has_panicked = run.outcome.failed_assertion().is_some();
         let trace = &mut run.trace;
 
-        self.figure.declare_outage(trace);
+        let mut script = None;
         if let Some(stories) = self.stories
             && !has_panicked
         {
             let expected_facts = &prepared.expectation.expect.reaches;
-            self.figure.declare_script(stories, expected_facts, trace, premise);
+            script = self.figure.script(stories, expected_facts, trace, premise);
         }
 
         // A figure that chooses its events also says which messages matter.
         if !self.figure.chooses_events {
             prepared.runner.declare_filters(trace);
         }
-        self.figure.declare(trace, premise);
+        run.figure = FigureOptions { script, ..self.figure.declare(trace, premise) };
     }
 }

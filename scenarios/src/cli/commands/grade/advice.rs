@@ -116,14 +116,15 @@ pub(super) fn explain(summary: &SweepSummary, loses_servers: bool) -> String {
     let unexpected = summary.violated.iter().filter(|violated| !violated.expected);
     let Some(first) = unexpected.min_by_key(|violated| order(violated)) else {
         let mut lines = vec![summary.scenario.clone()];
-        lines.extend_from_slice(&summary.unmet);
+        lines.extend(summary.unmet_sentences());
         if summary.gaps().contains(&Gap::NotExercised("durability".to_owned())) {
             lines.push(format!("hint      {NO_COMMIT_REPORTED}"));
         }
         return lines.join("\n    ");
     };
 
-    let Violated { invariant, first_seed, at, why, .. } = first;
+    let Violated { invariant, first_seed, at, .. } = first;
+    let why = first.why();
     let mut lines = vec![
         format!("`{invariant}` is violated in {}, seed {first_seed}", summary.scenario),
         format!("at {at}: {why}"),

@@ -90,7 +90,7 @@ pub(super) fn notes(request: &Request<'_>, runs: &Runs, is_too_long: bool) -> St
     // Otherwise stdout has the unmet expectations.
     if !is_in_words(arguments) {
         for report in &runs.reports {
-            for sentence in &report.unmet {
+            for sentence in &report.unmet() {
                 let _infallible = writeln!(notes, "{}: {sentence}", report.system);
             }
         }
@@ -156,7 +156,7 @@ pub(super) fn finish(request: &Request<'_>, reports: &[Report], mut answer: Answ
 pub(super) fn unwritten(reports: &[Report], problem: &Problem) -> Answer {
     let mut notes = String::new();
     for report in reports.iter().filter(|report| !report.is_met()) {
-        let unmet = report.unmet.join("; ");
+        let unmet = report.unmet().join("; ");
         let command = as_called(&report.command);
         let _infallible = writeln!(notes, "{}: {unmet}\n    {command}", report.system);
     }

@@ -13,7 +13,7 @@ use std::ops::Range;
 
 use super::history::History;
 use super::operation::Key;
-use super::trace_notes::RunNotes;
+use super::run_notes::RunNotes;
 use crate::id::NodeId;
 use crate::time::{Duration, Instant};
 use attempt::Attempt;

@@ -85,9 +85,30 @@ fn any_directive(state: &mut u64) -> Action<Do> {
     let to = None;
     let count = Some(1 + u32::try_from(next(state, 4)).unwrap());
     match next(state, 5) {
-        0 => Action::Direct(Direct { action: FilterAction::Hold, kind, from, to, count }),
-        1 => Action::Direct(Direct { action: FilterAction::Drop, kind, from, to, count }),
-        2 => Action::Direct(Direct { action: FilterAction::Deliver, kind, from, to, count }),
+        0 => Action::Direct(Direct {
+            action: FilterAction::Hold,
+            kind,
+            from,
+            to,
+            count,
+            until: None,
+        }),
+        1 => Action::Direct(Direct {
+            action: FilterAction::Drop,
+            kind,
+            from,
+            to,
+            count,
+            until: None,
+        }),
+        2 => Action::Direct(Direct {
+            action: FilterAction::Deliver,
+            kind,
+            from,
+            to,
+            count,
+            until: None,
+        }),
         3 => Action::Release(Release { kind, from, to, count, drop: true }),
         _ => Action::Release(Release { kind, from, to, count: None, drop: false }),
     }

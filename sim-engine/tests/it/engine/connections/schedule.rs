@@ -12,7 +12,7 @@ fn direct(ms: u64, action: FilterAction, count: Option<u32>) -> Step<Do> {
     let kind = None;
     let from = None;
     let to = None;
-    step(Trigger::At(at(ms)), Action::Direct(Direct { action, kind, from, to, count }))
+    step(Trigger::At(at(ms)), Action::Direct(Direct { action, kind, from, to, count, until: None }))
 }
 
 fn release(ms: u64, count: Option<u32>, drop: bool) -> Step<Do> {

@@ -1,9 +1,9 @@
-//! What the judge of the crate `partitura` finds in a run. The engine only stores it with the
-//! trace.
+//! What the judge of the crate `partitura` finds in a run, and the sentences about it.
+
+use sim_engine::{Outcome, Stopped};
 
 /// One way in which a run is not as it should be.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Finding {
     /// The kind of the finding.
     pub subject: Subject,
@@ -19,7 +19,6 @@ pub struct Finding {
 
 /// The kind of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Subject {
     /// An invariant is violated.
     Violation,
@@ -51,7 +50,6 @@ pub enum Subject {
 
 /// The effect of a finding on the verdict, from the strongest to the weakest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Weight {
     /// It fails the run, and each command that contains the run.
     Fails,
@@ -79,4 +77,47 @@ impl Finding {
 /// Returns `true` if a single run with these findings neither passes nor fails.
 pub fn is_undecided(findings: &[Finding]) -> bool {
     findings.iter().map(|finding| finding.weight).min() == Some(Weight::Undecided)
+}
+
+/// The sentences of the findings that keep a run from passing.
+pub fn unmet(findings: &[Finding]) -> Vec<String> {
+    let unmet = findings.iter().filter(|finding| finding.weight != Weight::Counted);
+    unmet.map(|finding| finding.why.clone()).collect()
+}
+
+/// Returns `true` if a single run with these findings passes.
+pub fn is_met(findings: &[Finding]) -> bool {
+    findings.iter().all(|finding| finding.weight == Weight::Counted)
+}
+
+/// The sentence about the limit that has stopped a run before its end.
+pub fn stopped_sentence(outcome: &Outcome) -> Option<String> {
+    match outcome.stopped {
+        Stopped::Time | Stopped::Quiet => None,
+        Stopped::EventLimit => {
+            let events = outcome.events;
+            Some(format!("the run stopped at the limit of {events} events (`events_max`)"))
+        }
+        Stopped::MailLimit => Some(format!(
+            "the run stopped at the limit of {} messages in flight",
+            outcome.messages.in_flight
+        )),
+    }
+}
+
+/// The sentence about an invariant without a verdict.
+pub fn undecided_sentence(invariant: &str, why: &str) -> String {
+    format!("`{invariant}` is undecided: {why}")
+}
+
+/// The sentence about the settings that have caused a violation.
+pub fn given_up_sentence(settings: &str, why: &str) -> String {
+    let noun = if settings.contains(", ") { "settings" } else { "setting" };
+    format!("caused by the {} {noun}: {why}", settings.replacen(", ", " and ", 1))
+}
+
+/// The sentence about a known limit. With an invariant, it also says how to accept the limit.
+pub fn known_limit_sentence(limit: &str, invariant: Option<&str>) -> String {
+    let Some(invariant) = invariant else { return format!("known limit: {limit}") };
+    format!(r#"known limit: {limit}; `"exemptions": ["{invariant}"]` in `expect` accepts it"#)
 }

@@ -3,20 +3,10 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use super::declared::Declared;
 use super::epilogue::EpilogueNotes;
 use super::internals::Internals;
 use super::outage::Shards;
 use crate::time::{Duration, Instant};
-
-/// The private part of a trace.
-#[derive(Clone, Default)]
-pub(crate) struct TraceNotes {
-    /// The meanings of the events.
-    pub(crate) declared: Declared,
-    /// `None` in a trace that a caller has built.
-    pub(crate) run: Option<Box<RunNotes>>,
-}
 
 /// What the outline of a long run lacks.
 #[derive(Clone, Debug, Default)]
@@ -43,8 +33,6 @@ pub(crate) struct RunNotes {
     pub(crate) two_leaders: Vec<Range<Instant>>,
     pub(crate) turmoil: Turmoil,
     pub(crate) epilogue: Option<EpilogueNotes>,
-    /// Empty until the run is judged.
-    pub(crate) findings: Vec<crate::verdict::Finding>,
     pub(crate) omitted: Omitted,
     /// Empty unless everything was recorded.
     pub(crate) internals: Arc<Internals>,
