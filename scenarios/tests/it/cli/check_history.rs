@@ -11,7 +11,7 @@ use std::process::Output;
 use history_checkers::{Check, ClientHistory, Consistency, Linearizability, Model, Verdict};
 use scenarios::client_history::read;
 use scenarios::registry::shipped;
-use scenarios::{Scenario, prepare, run};
+use scenarios::{prepare, run};
 use sim_engine::Recording;
 
 /// The directory of the test histories.

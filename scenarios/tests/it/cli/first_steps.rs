@@ -1,7 +1,7 @@
 //! A start without reading: `new`, `--help`, `explain` and a search in Chinese.
 
 use scenarios::registry::shipped;
-use scenarios::{Scenario, run};
+use scenarios::run;
 use sim_engine::Recording;
 
 use crate::support::folder::Folder;

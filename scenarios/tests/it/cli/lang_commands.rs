@@ -4,7 +4,7 @@
 
 use reports::lang::{columns, invariant_title, translate};
 use scenarios::registry::shipped;
-use scenarios::{Lang, Scenario, Translations, registry};
+use scenarios::{Lang, Translations, registry};
 
 use crate::support::folder::Folder;
 

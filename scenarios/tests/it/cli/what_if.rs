@@ -4,7 +4,7 @@
 
 use partitura::internal::run::run;
 use scenarios::registry::shipped;
-use scenarios::{Scenario, prepare, what_if};
+use scenarios::{prepare, what_if};
 use serde_json::{Value, json};
 use sim_engine::{Duration, EventKind, Instant, Recording, Trace, TraceEvent};
 

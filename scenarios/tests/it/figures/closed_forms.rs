@@ -4,7 +4,7 @@
 
 use reports::charts::{Declared, Series};
 use scenarios::registry::shipped;
-use scenarios::{Problem, Scenario, charts, prepare, run, sample};
+use scenarios::{Problem, charts, prepare, run, sample};
 use sim_engine::{EventKind, Recording};
 
 fn charts_of(name: &str, sets: &[&str], seeds: u64) -> Result<Vec<Declared>, Problem> {

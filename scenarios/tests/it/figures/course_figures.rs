@@ -4,7 +4,7 @@
 
 use reports::{Report, Story, StoryStep};
 use scenarios::registry::shipped;
-use scenarios::{Scenario, catalog, registry};
+use scenarios::{catalog, registry};
 use sim_engine::{Duration, EventKind, Instant, Meaning};
 
 use crate::manual::markdown::chapters;

@@ -10,7 +10,7 @@ use partitura::internal::file::Lang;
 use reports::comparison::Comparison;
 use scenarios::Translations;
 use scenarios::registry::shipped;
-use scenarios::{Scenario, catalog, compared, measure};
+use scenarios::{catalog, compared, measure};
 
 use crate::figures::layout::report_of;
 use crate::support::folder::Folder;

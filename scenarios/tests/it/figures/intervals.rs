@@ -2,7 +2,7 @@
 
 use reports::figure::{Options, render};
 use scenarios::registry::shipped;
-use scenarios::{Scenario, run};
+use scenarios::run;
 use sim_engine::Recording;
 
 use crate::figures::layout::report_of;

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use reports::figure::{Detail, Figure, Options, Preset, render};
 use reports::{Contrast, Report, terminal};
 use scenarios::registry::shipped;
-use scenarios::{Prepared, Scenario, prepare, run};
+use scenarios::{Prepared, prepare, run};
 use sim_engine::{CauseGraph, Chain, DropCause, EventId, EventKind, Meaning, Recording, Trace};
 
 use crate::support::folder::Folder;
@@ -101,7 +101,6 @@ fn check_chains(name: &str, report: &Report, svg: &str) {
         assert!((1..=crate::figures::proofs::ROWS_MAX).contains(&lines.len()), "{name}: {lines:?}");
         assert!(lines.last().is_some_and(|last| last.ends_with(why.as_str())), "{lines:?}");
     }
-    let mut meanings = report.trace.events.iter().flat_map(|event| report.trace.meanings(event));
     let is_omitted = report.figure.omits.iter().any(|part| part == "causes");
     let is_drawn = has_links.unwrap_or(false) && !is_omitted;
     // The faults that a violation needs have the same highlight, and cannot be omitted.

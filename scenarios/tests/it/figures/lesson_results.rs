@@ -6,9 +6,8 @@ use partitura::internal::run::recorded;
 use reports::Story;
 use reports::figure::{Options, render};
 use reports::formats::{LessonText, terminal_of_lesson};
+use scenarios::prepare;
 use scenarios::registry::shipped;
-use scenarios::{Scenario, prepare};
-use sim_engine::Meaning;
 
 use crate::support::folder::{Folder, assert_result};
 use crate::systems::every_run::Drawn;

@@ -5,7 +5,7 @@
 use reports::figure::{Options, render};
 use reports::{Report, Story};
 use scenarios::registry::shipped;
-use scenarios::{Scenario, catalog, prepare};
+use scenarios::{catalog, prepare};
 use serde_json::{Value, json};
 use sim_engine::{EventKind, Instant, Meaning, TraceEvent};
 

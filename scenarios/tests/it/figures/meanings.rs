@@ -7,7 +7,7 @@ use reports::figure::{Options, render};
 use reports::measure::Measured;
 use reports::{Report, Story};
 use scenarios::registry::shipped;
-use scenarios::{Scenario, prepare, run};
+use scenarios::{prepare, run};
 use sim_engine::{Fact, Meaning, NodeId, Payload, Recording, Timer};
 
 use crate::figures::layout::report_of;

@@ -6,7 +6,7 @@ use partitura::internal::run::recorded;
 use reports::figure::{Options, Preset, render, steps};
 use reports::{Report, proof};
 use scenarios::registry::shipped;
-use scenarios::{Lang, Scenario, Translations, prepare};
+use scenarios::{Lang, Translations, prepare};
 use sim_engine::{EventKind, Meaning};
 
 use crate::support::selection::{is_protocol_selected, stride};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use scenarios::registry::shipped;
-use scenarios::{Scenario, catalog, run};
+use scenarios::{catalog, run};
 use serde_json::{Value, json};
 use sim_engine::{Meaning, Recording};
 

@@ -5,7 +5,7 @@
 use reports::Report;
 use reports::figure::{Detail, Options, Preset, render, steps};
 use scenarios::registry::shipped;
-use scenarios::{Scenario, run};
+use scenarios::run;
 use sim_engine::Recording;
 
 use crate::figures::layout::report_of;

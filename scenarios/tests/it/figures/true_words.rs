@@ -4,8 +4,8 @@
 
 use reports::figure::{Options, render};
 use reports::{Report, terminal};
+use scenarios::prepare;
 use scenarios::registry::shipped;
-use scenarios::{Scenario, prepare};
 
 use crate::figures::layout::without_lesson;
 use crate::support::folder::{Folder, assert_result};

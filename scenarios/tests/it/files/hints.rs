@@ -3,7 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
 use scenarios::registry::shipped;
-use scenarios::{Prepared, Problem, Scenario, prepare, run};
+use scenarios::{Prepared, Problem, prepare, run};
 use serde_json::{Value, json};
 use sim_engine::Recording;
 

@@ -6,7 +6,7 @@
 
 use scenarios::family::JUDGED;
 use scenarios::registry::shipped;
-use scenarios::{Scenario, prepare, run};
+use scenarios::{prepare, run};
 use serde_json::{Value, json};
 use sim_engine::{Duration, Ending, InvariantKind, Operation, Outcome, Recording, Rng, RngPurpose};
 

@@ -11,7 +11,7 @@ use scenarios::{Scenario, catalog, prepare};
 use serde_json::{Value, json};
 
 fn validator() -> Validator {
-    let schema: Value = serde_json::from_str(&scenarios::registry::shipped().schema()).unwrap();
+    let schema: Value = serde_json::from_str(&shipped().schema()).unwrap();
     assert!(jsonschema::meta::is_valid(&schema), "the schema is no schema");
     jsonschema::validator_for(&schema).unwrap()
 }
@@ -34,11 +34,11 @@ fn faults(validator: &Validator, file: &Value) -> String {
 fn generated_schema_is_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenario.schema.json");
     if std::env::var("REWRITE").is_ok() {
-        std::fs::write(&path, scenarios::registry::shipped().schema()).unwrap();
+        std::fs::write(&path, shipped().schema()).unwrap();
     }
     let kept = std::fs::read_to_string(&path).unwrap_or_default();
     let hint = "the schema has changed; run `.ci/generate`";
-    assert_eq!(scenarios::registry::shipped().schema(), kept, "{hint}");
+    assert_eq!(shipped().schema(), kept, "{hint}");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
 use scenarios::registry::shipped;
-use scenarios::{Run, Scenario, prepare, run};
+use scenarios::{Run, prepare, run};
 use serde_json::{Value, json};
 use sim_engine::{EventKind, Recording};
 

@@ -85,7 +85,7 @@ fn each_shorthand_has_its_long_form() {
 
 #[test]
 fn each_fault_that_needs_one_field_takes_its_value_alone() {
-    let schema = scenarios::registry::shipped().long_schema();
+    let schema = shipped().long_schema();
     let faults = &schema["$defs"]["Fault"];
     let mut tried = 0;
     let branches = faults["anyOf"].as_array().unwrap().iter();

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use scenarios::catalog;
 use scenarios::registry::shipped;
-use scenarios::{Scenario, catalog};
 
 use crate::support::folder::Folder;
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use scenarios::registry::shipped;
-use scenarios::{Scenario, cli, prepare, run};
+use scenarios::{cli, prepare, run};
 use sim_engine::Recording;
 
 /// Reads a file of the workspace, which is not part of this package.

@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use partitura::internal::run::recorded;
-use scenarios::Scenario;
 use scenarios::registry::shipped;
 
 use crate::support::selection::systems;

@@ -5,8 +5,8 @@
 
 use std::fs;
 
+use scenarios::prepare;
 use scenarios::registry::shipped;
-use scenarios::{Scenario, prepare};
 
 use crate::support::folder::Folder;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use scenarios::registry::shipped;
-use scenarios::{Scenario, prepare, run};
+use scenarios::{prepare, run};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sim_engine::Recording;

@@ -1,7 +1,7 @@
 //! Files of format 1 work without a conversion by the user.
 
 use scenarios::registry::shipped;
-use scenarios::{Run, Scenario, prepare, run};
+use scenarios::{Run, prepare, run};
 use serde_json::{Value, json};
 use sim_engine::Recording;
 

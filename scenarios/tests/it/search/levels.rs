@@ -131,7 +131,7 @@ fn the_random_faults_of_an_earlier_failure_file_keep_their_beat() {
         "format": "partitura-failure/2", "scenario": "mild", "system": "raft", "seed": "0",
         "invariant": "log-matching", "at": "", "why": "", "command": "", "run": mild(),
     });
-    let failure = Failure::parse(scenarios::registry::shipped(), "old", &file.to_string());
+    let failure = Failure::parse(shipped(), "old", &file.to_string());
     assert_eq!(first_faults(&failure.unwrap().scenario().unwrap().into()).len(), 1);
 }
 

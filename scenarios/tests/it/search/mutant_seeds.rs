@@ -6,7 +6,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
 use scenarios::registry::{Entry, shipped};
-use scenarios::{Prepared, Scenario, prepare, run};
+use scenarios::{Prepared, prepare, run};
 use sim_engine::{MutantClass, MutantInfo, Recording};
 
 use crate::support::selection::{is_rewriting, only, protocols};

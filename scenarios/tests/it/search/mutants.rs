@@ -70,7 +70,7 @@ fn only_a_declared_invariant_catches_a_mutant() {
     let raft = scenarios::registry::find("raft").unwrap();
     let info = raft.mutants.iter().find(|info| info.mutant.0 == "vote-not-durable").unwrap();
     let scenario = shipped().load("raft-vote-survives-crash").unwrap();
-    let stages = stages(raft, &[(*scenario).clone()]).unwrap();
+    let stages = stages(raft, std::slice::from_ref(&scenario)).unwrap();
     let wrong = MutantInfo { violates: &["log-matching"], ..*info };
     let workers = Workers::new(Some(1));
     let verdict =

@@ -38,7 +38,7 @@ type Names = BTreeSet<String>;
 #[test]
 #[ignore = "slow; `.ci/run thorough` runs it"]
 fn sampled_random_settings_produce_everything_that_has_no_reason() {
-    let schema: Value = registry::shipped().long_schema();
+    let schema: Value = shipped().long_schema();
     let mut failures = Vec::new();
     for (family, protocols) in FAMILIES {
         if !protocols.iter().copied().any(is_protocol_selected) {

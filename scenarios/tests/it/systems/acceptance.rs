@@ -50,7 +50,7 @@ fn often_exercised(stage: &Stage, seeds: u64) -> Vec<&'static str> {
         }
         let run = run(&stage.prepared, seed, Recording::Nothing);
         // As in a sweep, a fact of `reaches` need not occur in each seed.
-        let unmet = run.unmet().iter().filter(|why| !why.starts_with("no node emitted"));
+        let unmet = run.unmet().into_iter().filter(|why| !why.starts_with("no node emitted"));
         assert_eq!(unmet.collect::<Vec<_>>(), [""; 0], "{}, seed {seed}", stage.prepared.scenario);
         for invariant in run.outcome.invariants.iter().filter(|it| it.exercised > 0) {
             *counts.entry(invariant.name).or_default() += 1;

@@ -7,7 +7,7 @@ use std::fmt::Write;
 use std::path::Path;
 
 use scenarios::registry::shipped;
-use scenarios::{Run, Scenario, catalog, registry, run};
+use scenarios::{Run, catalog, registry, run};
 use serde_json::Value;
 use sim_engine::{EventKind, Recording};
 
@@ -136,7 +136,8 @@ fn generated_digests_are_those_of_runs_that_meet_their_expectation() {
     for (scenario, prepared) in every_system() {
         let name = scenario.label();
         let seed = scenario.seed();
-        let Run { outcome, unmet, .. } = run(&prepared, seed, Recording::Nothing);
+        let Run { outcome, findings, .. } = run(&prepared, seed, Recording::Nothing);
+        let unmet = reports::findings::unmet(&findings);
         writeln!(digests, "{name} {} {seed} {}", prepared.system, outcome.digest).unwrap();
         for why in unmet {
             writeln!(failures, "{name} {} seed {seed}: {why}", prepared.system).unwrap();

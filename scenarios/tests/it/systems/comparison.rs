@@ -25,7 +25,7 @@ fn runs(scenario: &Scenario, system: &str, seeds: Range<u64>) -> Vec<Measured> {
     let one = |seed| {
         let (run, measured) = measure(scenario, &prepared, seed).unwrap();
         let name = format!("{} {system} {seed}", scenario.label());
-        let own = run.outcome.measurements;
+        let own = &run.outcome.measurements;
         assert_eq!(run.unmet(), [""; 0], "{name}");
         if let Some(lost) = own.counts.get("acknowledged_writes_lost") {
             assert_eq!(measured.lost, Some(*lost), "{name}");

@@ -2,7 +2,7 @@
 
 use scenarios::family::JUDGED;
 use scenarios::registry::shipped;
-use scenarios::{Scenario, randomized, run};
+use scenarios::{randomized, run};
 use sim_engine::{InvariantResult, Outcome, Recording, Status};
 
 use crate::support::selection::{is_protocol_selected, sample};

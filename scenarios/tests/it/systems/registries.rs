@@ -2,7 +2,6 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
-use scenarios::Scenario;
 use scenarios::registry::shipped;
 use serde_json::{Value, json};
 

@@ -5,7 +5,6 @@
 use std::collections::BTreeSet;
 
 use partitura::{Test, TestError};
-use scenarios::Scenario;
 use scenarios::registry::shipped;
 use serde_json::{Value, json};
 use sim_engine::{Rng, RngPurpose};

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use reports::findings::{Subject, Weight};
 use scenarios::registry::shipped;
-use scenarios::{Scenario, prepare, run};
+use scenarios::{prepare, run};
 use serde_json::{Value, json};
 use sim_engine::{Recording, Rng, RngPurpose, Status};
 

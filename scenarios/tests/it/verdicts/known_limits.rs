@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use partitura::internal::failure::Failure;
 use partitura::internal::run::Prepared;
 use scenarios::registry::shipped;
-use scenarios::{Scenario, registry, run};
+use scenarios::{registry, run};
 use sim_engine::{Limit, Recording};
 
 use crate::support::selection::{protocols, systems};
@@ -30,7 +30,7 @@ fn runs_of(example: &str) -> Vec<(Prepared, u64)> {
     let name = if name.contains('/') { format!("{ROOT}/{name}") } else { name.to_owned() };
 
     if command == "replay" {
-        let ready = Failure::load(registry::shipped(), &name).unwrap().ready().unwrap();
+        let ready = Failure::load(shipped(), &name).unwrap().ready().unwrap();
         return vec![(ready.prepared, ready.seed)];
     }
     let scenario = shipped().load(&name).unwrap();

@@ -1,6 +1,5 @@
 //! After a recovery, operations succeed, unless the run itself shows why they cannot.
 
-use scenarios::Scenario;
 use scenarios::registry::shipped;
 use serde_json::{Value, json};
 

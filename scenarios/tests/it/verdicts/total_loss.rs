@@ -3,7 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
 use scenarios::registry::shipped;
-use scenarios::{Scenario, prepare, run};
+use scenarios::{prepare, run};
 use serde_json::{Value, json};
 use sim_engine::{Duration, Instant, InvariantResult, Recording, Status};
 
