@@ -67,7 +67,7 @@ pub enum Message {
     #[message(label = answer, bytes = 64)]
     ClientReply { seq: u64, answer: Answer },
     /// An etcd server answers the vote request of a removed member, with HTTP status 403.
-    #[message(label = "removed")]
+    #[message(kind = "RequestVoteReply", kinds = &[], label = "removed")]
     MemberRemoved,
 }
 

@@ -19,6 +19,7 @@
 
 #[cfg(test)]
 mod api_tests;
+// Hiding these modules exempts their items, which `internal` exports, from `missing_docs`.
 #[doc(hidden)]
 mod check;
 pub mod cluster;

@@ -90,6 +90,7 @@ pub trait Protocol {
     /// leader, such as `sentinel`. The selectors `a follower` and `followers` leave them out.
     const AUXILIARY_ROLES: &'static [&'static str] = &[];
     /// The real systems whose recordings the protocol can be compared with.
+    #[doc(hidden)]
     const RECORDED: &'static [Recorded] = &[];
     /// All fields of the configuration, for random settings.
     const SETTINGS: &'static [Setting] = &[];

@@ -16,6 +16,8 @@ pub(super) struct Line<'a> {
 
 pub(super) fn lines<'a>(path: &'a str, text: &'a str) -> impl Iterator<Item = Line<'a>> {
     text.lines().enumerate().map(move |(index, raw)| {
+        // Files that were joined with `cat` can each begin with a byte order mark.
+        let raw = raw.trim_start_matches('\u{feff}');
         let indent = raw.chars().take_while(|letter| letter.is_whitespace()).count();
         Line { path, number: index + 1, indent, text: raw.trim() }
     })

@@ -55,11 +55,11 @@ pub struct Lossy {
 impl Lossy {
     /// The text, or the position of its first invalid byte.
     fn strict(self) -> Result<String, Problem> {
-        if !self.has_invalid_bytes {
-            return Ok(self.text);
-        }
+        // No text has a NUL, but ASCII in a wider encoding does.
+        let replaced =
+            self.text.find(char::REPLACEMENT_CHARACTER).filter(|_| self.has_invalid_bytes);
+        let Some(invalid) = self.text.find('\0').or(replaced) else { return Ok(self.text) };
 
-        let invalid = self.text.find(char::REPLACEMENT_CHARACTER).unwrap_or_default();
         let is_last = self.text[invalid..].chars().count() == 1;
         let hint = if is_last { ENDS_EARLY } else { OTHER_ENCODING };
 

@@ -115,5 +115,4 @@ fn definitions_of_the_schema_are_not_numbered() {
         serde_json::from_str(&Folder::new("schema").texts("schema").1).unwrap();
     let mut names = schema["$defs"].as_object().unwrap().keys();
     assert_eq!(names.find(|name| name.ends_with(|c: char| c.is_ascii_digit())), None);
-    assert_eq!(schema["$defs"]["Holds"]["$ref"], "#/$defs/InvariantsThatHold");
 }

@@ -40,6 +40,7 @@ fn report(name: &str) -> Report {
 
 fn without_meanings(report: &Report) -> Report {
     let mut plain = report.clone();
+    plain.figure = reports::figure_options::FigureOptions::default();
     (0..plain.trace.events.len()).for_each(|index| plain.trace.declare(index, Vec::new()));
     plain
 }

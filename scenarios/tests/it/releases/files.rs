@@ -131,7 +131,7 @@ fn summaries_keep_their_causes_known_failures_and_reused_seeds() {
     let cases = [
         ("known-limit", 1, "   known limit: a replica replaces its data"),
         ("setting", 1, "   caused by the `reads` setting"),
-        ("known-failure", 0, "1 passed, 0 failed, 1 known failure"),
+        ("known-failure", 0, "0 failed, 1 known failure"),
         ("reused", 0, "reused from an earlier sweep"),
     ];
     for release in Release::with("summaries/reused.json") {

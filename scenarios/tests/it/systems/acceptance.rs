@@ -159,7 +159,7 @@ fn each_setting_is_drawn_or_fixed_for_a_reason() {
         let mut expected: Vec<&str> = own.map(|(name, _)| name.as_str()).collect();
         let mut settings: Vec<&str> = protocol.settings.iter().map(|one| one.name).collect();
 
-        // This one only serves old failure files, and the released `Config` has no field for it.
+        // This one only serves old failure files, so no seed draws it.
         expected.retain(|name| *name != "restart_notice");
         expected.sort_unstable();
         settings.sort_unstable();
