@@ -40,10 +40,12 @@ pub enum Subject {
     Stopped,
     /// A read has returned a value that was overwritten before it began.
     StaleRead,
-    /// The last requests of a client have not succeeded.
+    /// A client was not served for most of the run.
     UnservedClient,
-    /// The epilogue of a script could not check whether the system recovers.
+    /// The run has not checked the `within` of a `recover` step. Another seed may check it.
     UncheckedRecovery,
+    /// The run has ended with unserved clients, because its faults were too much for the system.
+    EndedStuck,
     /// A node has refused the command of a step, in a file whose own expectations decide the run.
     RefusedCommand,
 }
@@ -114,6 +116,11 @@ pub fn undecided_sentence(invariant: &str, why: &str) -> String {
 pub fn given_up_sentence(settings: &str, why: &str) -> String {
     let noun = if settings.contains(", ") { "settings" } else { "setting" };
     format!("caused by the {} {noun}: {why}", settings.replacen(", ", " and ", 1))
+}
+
+/// The sentence about the line that accepts any violation of an invariant.
+pub fn acceptance_sentence(invariant: &str) -> String {
+    format!(r#"`"may-violate": ["{invariant}"]` in `expect` accepts it"#)
 }
 
 /// The sentence about a known limit. With an invariant, it also says how to accept the limit.

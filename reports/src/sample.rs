@@ -290,6 +290,7 @@ fn outcome(trace: &Trace) -> Outcome {
     let violated = trace.events.iter().find_map(violation);
     Outcome {
         inconclusive: None,
+        end: None,
         seed: 42,
         digest: Digest(0x5f1c_0000_1234_abcd),
         events: 1834,

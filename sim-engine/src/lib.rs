@@ -87,7 +87,7 @@ pub use time::{Duration, Instant};
 pub use trace::{
     CauseEdge, CauseGraph, Chain, CrashCause, Digest, DigestHasher, DropCause, EventKind,
     FaultCount, FaultView, How, Inconclusive, InvariantResult, Link as ChainLink, Measurements,
-    MessageCounts, NodePart, Outcome, Recording, SelectorMatch, Status, Stopped, Trace, TraceEvent,
-    Turmoil, ViolationRecord,
+    MessageCounts, NodePart, Outcome, Recording, RunEnd, SelectorMatch, Status, Stopped, Trace,
+    TraceEvent, Turmoil, ViolationRecord,
 };
 pub use vec_map::VecMap;

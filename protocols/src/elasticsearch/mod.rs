@@ -66,6 +66,10 @@ pub struct Elasticsearch;
 
 crate::compiled::compile!(Elasticsearch);
 
+/// The commands with which an administrator accepts the loss of acknowledged writes.
+const ALLOCATE_STALE: &str = r#"{"allocate_stale_primary": {"shard": 0}}"#;
+const ALLOCATE_EMPTY: &str = r#"{"allocate_empty_primary": {"shard": 0}}"#;
+
 impl Protocol for Elasticsearch {
     type Node = Node;
 
@@ -90,9 +94,10 @@ impl Protocol for Elasticsearch {
         "client",
     ];
     const SETTINGS: &'static [Setting] = ElasticsearchConfig::SETTINGS;
+    const BEYOND_ASSUMPTIONS: &'static [&'static str] = &[ALLOCATE_STALE, ALLOCATE_EMPTY];
     const COMMANDS: &'static [&'static str] = &[
-        r#"{"allocate_stale_primary": {"shard": 0}}"#,
-        r#"{"allocate_empty_primary": {"shard": 0}}"#,
+        ALLOCATE_STALE,
+        ALLOCATE_EMPTY,
         r#"{"voting_config_exclusions": {"nodes": ["n2"]}}"#,
         r#"{"clear_voting_config_exclusions": {}}"#,
         r#"{"retry_failed": {}}"#,
@@ -183,7 +188,7 @@ impl Protocol for Elasticsearch {
         invariants::recovery_time(config, nodes, Delays::of(link, disk))
     }
 
-    fn is_refusal(_: &str, reply: &str) -> bool {
+    fn is_refusal(_: &str, _: &str, reply: &str) -> bool {
         !reply.is_empty() && reply != "acknowledged"
     }
 

@@ -137,7 +137,7 @@ impl Protocol for Hdfs {
         invariants::replies(config, node_list, link, disk)?.recovery_time()
     }
 
-    fn is_refusal(fact: &str, _: &str) -> bool {
+    fn is_refusal(fact: &str, _: &str, _: &str) -> bool {
         fact == "command-ignored"
     }
 

@@ -154,7 +154,7 @@ impl Protocol for Kafka {
         invariants::replies(config, node_list, link, disk)?.recovery_time()
     }
 
-    fn is_refusal(fact: &str, reply: &str) -> bool {
+    fn is_refusal(fact: &str, _: &str, reply: &str) -> bool {
         fact == "command-answered" && reply != "ok"
     }
 

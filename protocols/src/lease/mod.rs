@@ -78,6 +78,8 @@ impl Protocol for Lease {
     const AUXILIARY_ROLES: &'static [&'static str] = &["server"];
     const ROLES: &'static [&'static str] = &["server", "delaying", "cache", "holder", "client"];
     const SETTINGS: &'static [Setting] = LeaseConfig::SETTINGS;
+    // A lease relies on `drift_bound`, which a random drift can exceed.
+    const BEYOND_ASSUMPTIONS: &'static [&'static str] = &["clock-drift"];
     /// No random drift exceeds this bound.
     const STRICT: &'static [Strict] =
         &[Strict::ANY_FAULT.with_fields(&[("config.drift_bound", "25%")])];

@@ -174,7 +174,7 @@ impl Protocol for MultiRaft {
         raft::Raft::exemptions(&config.raft, faults)
     }
 
-    fn is_refusal(fact: &str, _: &str) -> bool {
+    fn is_refusal(fact: &str, _: &str, _: &str) -> bool {
         fact == "admin-refused"
     }
 

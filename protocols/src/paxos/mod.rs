@@ -109,7 +109,7 @@ impl Protocol for Paxos {
         Vec::from_iter((config.backoff == Duration::ZERO).then_some(livelock))
     }
 
-    fn is_refusal(fact: &str, _: &str) -> bool {
+    fn is_refusal(fact: &str, _: &str, _: &str) -> bool {
         fact == "command-ignored"
     }
 
@@ -180,7 +180,7 @@ impl Protocol for MultiPaxos {
         Paxos::recovery_time(config, node_list, link, disk)
     }
 
-    fn is_refusal(fact: &str, _: &str) -> bool {
+    fn is_refusal(fact: &str, _: &str, _: &str) -> bool {
         fact == "command-ignored"
     }
 

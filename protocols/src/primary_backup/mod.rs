@@ -65,6 +65,8 @@ impl Protocol for PrimaryBackup {
     const TIMERS: &'static [&'static str] = Alarm::NAMES;
     const AUXILIARY_ROLES: &'static [&'static str] = &["manager"];
     const ROLES: &'static [&'static str] = &["backup", "primary", "expired", "manager", "client"];
+    // A lease relies on `drift_bound`, which a random drift can exceed.
+    const BEYOND_ASSUMPTIONS: &'static [&'static str] = &["clock-drift"];
     const EXTRAS: sim_engine::Extras = {
         let mut extras = sim_engine::Extras::NONE;
         extras.tears_batches = true;

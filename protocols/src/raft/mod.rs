@@ -248,7 +248,7 @@ impl Protocol for Raft {
         random::exemptions(config)
     }
 
-    fn is_refusal(fact: &str, _: &str) -> bool {
+    fn is_refusal(fact: &str, _: &str, _: &str) -> bool {
         fact == "admin-refused"
     }
 

@@ -338,7 +338,7 @@ impl Protocol for RedisReplication {
         extremes.flapping().map_or(Ok(need), Err)
     }
 
-    fn is_refusal(_: &str, reply: &str) -> bool {
+    fn is_refusal(_: &str, _: &str, reply: &str) -> bool {
         facts::is_refusal(reply)
     }
 

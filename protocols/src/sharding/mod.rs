@@ -139,7 +139,7 @@ impl Protocol for Sharding {
         Vec::from_iter((config.scheme == Scheme::Modulo).then_some(exemption))
     }
 
-    fn is_refusal(fact: &str, _: &str) -> bool {
+    fn is_refusal(fact: &str, _: &str, _: &str) -> bool {
         fact == "command-refused"
     }
 

@@ -224,8 +224,10 @@ impl Protocol for Zab {
         invariants::recovery_time(config, node_list, link, disk)
     }
 
-    fn is_refusal(fact: &str, _: &str) -> bool {
-        fact == "command-ignored"
+    fn is_refusal(fact: &str, command: &str, reply: &str) -> bool {
+        // A missing znode is a regular result of a read, and `NodeExists` is one of the recipes.
+        let needs_parent = command.starts_with("lock ") || command.starts_with("create ");
+        fact == "command-ignored" || (needs_parent && reply.contains("NoNode"))
     }
 
     fn subtitle(config: &ZabConfig) -> Vec<String> {

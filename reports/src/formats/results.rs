@@ -1,6 +1,6 @@
 //! The results of the invariants in the terminal report of a run.
 
-use crate::findings::{Subject, Weight};
+use crate::findings::{Subject, Weight, acceptance_sentence};
 use sim_engine::{InvariantResult, Status, ViolationRecord};
 
 use super::terminal::{Style, Writer};
@@ -96,7 +96,7 @@ impl Writer {
     fn hint(&mut self, report: &Report) {
         if let Some((name, _)) = report.unexpected_violation().filter(|_| report.is_own_incident())
         {
-            let hint = format!("`--rows` shows its causes; `expect.violates` can accept `{name}`");
+            let hint = format!("`--rows` shows its causes; {}", acceptance_sentence(name));
             self.wrapped(&" ".repeat(INDENT), INDENT, &hint);
         }
     }

@@ -9,6 +9,12 @@ use super::summary::{InvariantTally, StepTally, SweepSummary};
 /// The step with which random faults end.
 const RECOVER: &str = "recover";
 
+/// The hint for a step without an effect.
+pub const MAY_MISS: &str = r#"if the step is optional, add `"may_miss": true` to it"#;
+
+/// The faults that pause or isolate nodes. A step may do that to an idle node, without any effect.
+pub const MAY_BE_IDLE: [&str; 4] = ["pause", "partition", "cut", "cut-rooms"];
+
 /// Something that no seed has shown. Its sentence contains no count.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Gap {
@@ -42,6 +48,9 @@ pub(super) enum Wording {
 impl Gap {
     pub(super) fn sentence(&self, wording: Wording) -> String {
         match (wording, self) {
+            (Wording::Plain, Self::IdleStep(_) | Self::IdleFault(_)) => {
+                format!("{self}; {MAY_MISS}")
+            }
             (Wording::Plain, Self::NotExercised(name)) => {
                 format!("no event triggered a check of `{name}` in any seed")
             }
@@ -140,7 +149,8 @@ impl SweepSummary {
         let idle_steps = self.steps.iter().filter(|step| step.effective == 0);
         gaps.extend(idle_steps.cloned().map(Gap::IdleStep));
         for fault in self.faults.iter().filter(|fault| fault.injected > 0 && fault.effective == 0) {
-            if self.steps.iter().any(|step| step.kind == fault.kind) {
+            let is_of_step = self.steps.iter().any(|step| step.kind == fault.kind);
+            if is_of_step && !MAY_BE_IDLE.contains(&fault.kind.as_str()) {
                 gaps.push(Gap::IdleFault(fault.kind.clone()));
             }
         }

@@ -27,7 +27,7 @@ enum Kind {
     UnservedClients,
     MissedExpectations,
     UncheckedExpectations,
-    UncheckedRecoveries,
+    EndedStuck,
     RefusedCommands,
 }
 
@@ -67,10 +67,11 @@ impl Kind {
             Subject::StaleRead => Self::StaleReads,
             Subject::UnservedClient => Self::UnservedClients,
             Subject::Missed | Subject::IdleStep | Subject::Deviation => Self::MissedExpectations,
-            Subject::UncheckedRecovery => Self::UncheckedRecoveries,
+            Subject::EndedStuck => Self::EndedStuck,
             Subject::RefusedCommand => Self::RefusedCommands,
             Subject::ForbiddenFact
             | Subject::NotChecked
+            | Subject::UncheckedRecovery
             | Subject::Undecided
             | Subject::Unrecovered
             | Subject::Stopped => Self::UncheckedExpectations,
@@ -79,13 +80,13 @@ impl Kind {
 
     const fn words(self) -> &'static str {
         match self {
-            Self::AcceptedViolations => "an accepted violation",
-            Self::StaleReads => "a stale read",
-            Self::UnservedClients => "unserved clients",
-            Self::MissedExpectations => "a missed expectation",
-            Self::UncheckedExpectations => "an unchecked expectation",
-            Self::UncheckedRecoveries => "an unchecked recovery",
-            Self::RefusedCommands => "a refused command",
+            Self::AcceptedViolations => "with an accepted violation",
+            Self::StaleReads => "with a stale read",
+            Self::UnservedClients => "with unserved clients",
+            Self::MissedExpectations => "with a missed expectation",
+            Self::UncheckedExpectations => "with an unchecked expectation",
+            Self::EndedStuck => "that ended stuck",
+            Self::RefusedCommands => "with a refused command",
         }
     }
 }
@@ -180,7 +181,7 @@ impl LetThrough {
             }
 
             let runs = count(*runs, "run");
-            let clause = language(&format!("{runs} with {} ({})", kind.words(), listed.join(", ")));
+            let clause = language(&format!("{runs} {} ({})", kind.words(), listed.join(", ")));
             clauses.push(match example {
                 Some(example) => format!("{clause}, {}", language(&example.words())),
                 None => clause,

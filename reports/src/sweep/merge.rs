@@ -63,7 +63,6 @@ pub fn append(whole: &mut SweepSummary, later: &SweepSummary) {
 fn append_search(whole: &mut SweepSummary, later: &SweepSummary) {
     whole.strict_seeds += later.strict_seeds;
     whole.excused_seeds += later.excused_seeds;
-    whole.unchecked_recoveries += later.unchecked_recoveries;
     whole.searched_seeds += later.searched_seeds;
     whole.lasting_faults += later.lasting_faults;
     whole.overlapping_faults += later.overlapping_faults;
@@ -71,8 +70,6 @@ fn append_search(whole: &mut SweepSummary, later: &SweepSummary) {
         whole.new_leaders.into_iter().chain(later.new_leaders).reduce(u64::saturating_add);
     whole.needs_success |= later.needs_success;
     whole.let_through.add(&later.let_through);
-    whole.unchecked_fields =
-        common_fields(whole.unchecked_fields.take(), later.unchecked_fields.clone());
 }
 
 /// Keeps the first or the worst example of each kind.
@@ -92,17 +89,6 @@ fn append_examples(whole: &mut SweepSummary, later: &SweepSummary) {
     whole.fatal_loss = whole.fatal_loss.take().or_else(|| later.fatal_loss.clone());
     whole.own_run = whole.own_run.take().or_else(|| later.own_run.clone());
     whole.own_let_through = whole.own_let_through.take().or_else(|| later.own_let_through.clone());
-}
-
-/// The fields that both parts of a sweep have left out.
-fn common_fields(one: Option<Vec<String>>, other: Option<Vec<String>>) -> Option<Vec<String>> {
-    match (one, other) {
-        (Some(mut one), Some(other)) => {
-            one.retain(|field| other.contains(field));
-            Some(one)
-        }
-        (one, other) => one.or(other),
-    }
 }
 
 /// For each invariant, keeps the cause in the first seed that has one.

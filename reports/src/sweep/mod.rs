@@ -23,7 +23,7 @@ pub use annotations::{annotations, markdown, notice};
 pub use brief::{at_most, brief, verdict_line};
 pub use chart::chart;
 pub use examples::{LongestOutage, Overdue, OwnRun, SeedCause, late_sentence};
-pub use gaps::Gap;
+pub use gaps::{Gap, MAY_BE_IDLE, MAY_MISS};
 pub use judged::Judged;
 pub use junit::{FailureRows, junit};
 pub use let_through::LetThrough;

@@ -13,7 +13,7 @@ const SEARCHED_INJECTIONS_MIN: u64 = 50;
 
 impl SweepSummary {
     /// What a sweep has not shown although it has passed: the gaps of a sample that is too small,
-    /// late and unchecked recoveries, and the kinds of random faults that took no effect.
+    /// late recoveries, and the kinds of random faults that took no effect.
     pub fn notes(&self) -> Vec<String> {
         self.notes_in(Wording::Exact)
     }
@@ -29,18 +29,13 @@ impl SweepSummary {
         }
 
         let seeds = count(self.seeds.run, "seed");
-        let mut notes = Vec::from_iter(self.unchecked_sentence());
+        let mut notes = Vec::new();
         for gap in self.gaps() {
             notes.push(format!("{}; a sample of {seeds} is too small", gap.sentence(wording)));
         }
 
         notes.extend(self.late_seeds());
         notes.extend(self.unrecovered_seeds());
-        if self.unchecked_recoveries > 0 {
-            notes.push(
-                "recovery was not checked: `chaos.within` sets a time limit for it".to_owned(),
-            );
-        }
 
         // A script can be meant to let all its operations fail.
         if self.has_no_success() && !self.has_random_faults() {
@@ -101,15 +96,6 @@ impl SweepSummary {
             clauses.push("`--search aimed` injects harsher faults".to_owned());
         }
         Some(clauses.join("; "))
-    }
-
-    /// The sentence about the fields of `expect` that no run has checked.
-    fn unchecked_sentence(&self) -> Option<String> {
-        let fields = self.unchecked_fields.as_ref().filter(|fields| !fields.is_empty())?;
-        let fields = fields.join("`, `");
-        Some(format!(
-            "not checked: `{fields}`; a single run checks all of `expect`, unless it has a search"
-        ))
     }
 
     /// The sentence about the late seeds.

@@ -96,9 +96,6 @@ pub struct SweepSummary {
     /// The seeds with a failure that an exemption or the scenario itself excuses.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub excused_seeds: u64,
-    /// The seeds with random faults, but without a time limit for their recovery.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub unchecked_recoveries: u64,
     /// The seeds with aimed faults: those of `--search` and `--randomize`.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub searched_seeds: u64,
@@ -123,9 +120,6 @@ pub struct SweepSummary {
     /// For each invariant, the first seed in which it was undecided.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub first_undecided: BTreeMap<String, SeedCause>,
-    /// The fields of `expect` that no run has checked. `None` if runs cannot leave any out.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub unchecked_fields: Option<Vec<String>>,
     /// The run with the seed of the file, if it has not passed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub own_run: Option<OwnRun>,

@@ -116,6 +116,7 @@ pub(super) fn file(case: &Case<'_>, seed: u64, schedule: Schedule) -> Value {
         "network": {"delay": {"uniform": {"min": "200us", "max": "1ms"}}},
         "disk": {"sync": "1ms"},
         "duration": schedule.end,
+        "epilogue": null,
         "events_max": 1_000_000_000,
         "steps": steps(case, schedule, &writers),
         "workload": workload.collect::<Value>(),

@@ -11,8 +11,10 @@ use crate::registry;
 
 pub(super) const OLD_FORMAT: &str = "partitura-sweep/1";
 
+type MakeCause = fn(String) -> Cause;
+
 /// The words with which the cause of a violation began. The last ones are those of 0.1.8.
-const CAUSES: [(&str, fn(String) -> Cause); 3] = [
+const CAUSES: [(&str, MakeCause); 3] = [
     ("; known limit: ", Cause::KnownLimit),
     ("; caused by the `", Cause::Setting),
     ("; given up by ", Cause::Setting),
@@ -26,6 +28,16 @@ pub(super) fn complete(summary: &mut SweepSummary) {
         replayed.is_known_failure |= replayed.why.starts_with("known failure");
     }
     summary.violated.iter_mut().filter(|it| it.cause.is_none()).for_each(split_off_cause);
+}
+
+/// Removes the remark that 0.1.9 had for an epilogue without a verdict. Nothing replaces it.
+pub(super) fn without_old_remarks(mut summary: Value) -> Value {
+    for counts in ["let_through", "own_let_through"] {
+        if let Some(remarks) = summary.get_mut(counts).and_then(Value::as_object_mut) {
+            remarks.remove("unchecked_recoveries");
+        }
+    }
+    summary
 }
 
 fn split_off_cause(violated: &mut Violated) {

@@ -57,8 +57,8 @@ pub(crate) fn measure_sweep(
         let run = sweep.of_seed(seed).ok().and_then(|(scenario, system)| {
             // A search draws a scenario of its own for each seed.
             match system.searched(seed) {
-                Some(searched) => measure(&searched.scenario.into(), &searched.prepared, seed),
-                None => measure(&scenario.into(), &system, seed),
+                Some(searched) => measure(&searched.scenario, &searched.prepared, seed),
+                None => measure(&scenario, &system, seed),
             }
         });
         let is_last = run.is_none();

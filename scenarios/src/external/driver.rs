@@ -86,20 +86,26 @@ pub(crate) fn drive(
     let mut session = shared.lock();
     let results = results::text(&session, &outcome.history, &trace, clock);
     record::correct(&session, &mut outcome, &mut trace);
+    add_doubts(&session, &mut outcome);
+    let logs = std::mem::take(&mut session.logs).into_iter();
+    let logs = logs.map(|(id, log)| (trace.node_list.name(id).to_owned(), log));
+    let logs = logs.chain([(results::LOG.to_owned(), results.into_bytes())]).collect();
+    (outcome, trace, logs)
+}
+
+/// Notes why the checks of a run can't be decided, if that is so.
+fn add_doubts(session: &Session, outcome: &mut Outcome) {
     if session.tally.unserved_checks > 0 {
         outcome.measurements.counts.insert("unserved_checks", session.tally.unserved_checks);
         outcome.inconclusive = Some(Inconclusive::Unserved);
     }
+
     let has_doubts = !session.tally.doubts.is_empty();
     if has_doubts && let Some(lag) = session.pace.lag {
         let millis = lag.as_millis().try_into().unwrap_or(u64::MAX);
         outcome.measurements.counts.insert("lag_ms", millis);
         outcome.inconclusive = Some(Inconclusive::Lag(Duration::millis(millis)));
     }
-    let logs = std::mem::take(&mut session.logs).into_iter();
-    let logs = logs.map(|(id, log)| (trace.node_list.name(id).to_owned(), log));
-    let logs = logs.chain([(results::LOG.to_owned(), results.into_bytes())]).collect();
-    (outcome, trace, logs)
 }
 
 /// Tells the nodes what the engine does not.

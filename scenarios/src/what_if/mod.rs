@@ -92,14 +92,14 @@ fn refusal(problem: &Problem) -> Value {
 }
 
 fn digest(scenario: &str, system: Option<&str>) -> Result<Value, Problem> {
-    let scenario = shipped().parse(FILE, scenario)?;
+    let scenario = parse(scenario)?;
     let system = system.unwrap_or_else(|| scenario.systems()[0]);
     let run = run(&prepare(&scenario, system, None)?, scenario.seed(), Recording::Nothing);
     Ok(json!({ "digest": run.outcome.digest.to_string() }))
 }
 
 fn futures(request: Futures) -> Result<Value, Problem> {
-    let scenario = shipped().parse(FILE, &request.scenario)?;
+    let scenario = parse(&request.scenario)?;
     let _language = Translations::load(request.lang, &[])?.enter(Some(&scenario));
     let (prepared, original) = run_first(&scenario)?;
     let edits = Changes::new(request.steps, request.skips_later_steps)?;
@@ -127,7 +127,7 @@ fn run_future(future: Future, title: &str) -> Result<Changed, Problem> {
     let Future { mut file, own, added, limits } = future;
     file["title"] = json!(title);
     file["lesson"] = json!(title);
-    let (_, mut report) = run_first(&shipped().parse(FILE, &file.to_string())?)?;
+    let (_, mut report) = run_first(&parse(&file.to_string())?)?;
 
     let is_added = |step| added.contains(&step);
     let captioned = remove_later_captions(&mut report.trace, is_added);
@@ -157,9 +157,15 @@ fn lanes(seen: &[String], nodes: &NodeList<()>) -> Vec<NodeId> {
     lanes
 }
 
+/// Parses a scenario without its epilogue: a page plays a run up to its `duration`, and the reader
+/// decides what follows.
+fn parse(text: &str) -> Result<Scenario, Problem> {
+    Ok(shipped().parse(FILE, text)?.without_epilogue())
+}
+
 /// Prepares the first system of a file.
 fn prepare_first(file: &Value) -> Result<Prepared, Problem> {
-    let scenario = shipped().parse(FILE, &file.to_string())?;
+    let scenario = parse(&file.to_string())?;
     prepare(&scenario, scenario.systems()[0], None)
 }
 

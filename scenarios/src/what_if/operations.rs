@@ -5,12 +5,11 @@ use partitura::internal::run::{prepare, run};
 use serde_json::{Value, json};
 use sim_engine::{Operation, Recording};
 
-use super::{FILE, prepare_first};
-use crate::registry::shipped;
+use super::{parse, prepare_first};
 
 /// One operation of each kind that the protocol accepts: those of the run, then the usual others.
 pub(super) fn examples(scenario: &str) -> Result<Value, Problem> {
-    let scenario = shipped().parse(FILE, scenario)?;
+    let scenario = parse(scenario)?;
     let prepared = prepare(&scenario, scenario.systems()[0], None)?;
     let finished = run(&prepared, scenario.seed(), Recording::Nothing);
     let Some((_, client)) = finished.trace.node_list.iter().find(|(_, node)| node.is_client) else {

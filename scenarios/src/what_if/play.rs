@@ -10,9 +10,8 @@ use serde_json::{Value, json};
 use sim_engine::{Instant, Operation};
 
 use super::changes::Changes;
-use super::{Changed, FILE, run_first, run_future};
+use super::{Changed, FILE, parse, run_first, run_future};
 use crate::lang::Translations;
-use crate::registry::shipped;
 
 /// The named values that the grid shows until the reader asks for all.
 const PLAIN_ROWS: [&str; 6] =
@@ -49,13 +48,13 @@ fn translations(lang: Lang) -> Result<Translations, Problem> {
 }
 
 pub(super) fn play(request: Play) -> Result<Value, Problem> {
-    let scenario = shipped().parse(FILE, &request.scenario)?;
+    let scenario = parse(&request.scenario)?;
     let _language = translations(request.lang)?.enter(Some(&scenario));
     let around = Instant::from_nanos(request.around);
     let Changed { report, scenario: text, is_idle, shortened } = simulate(&scenario, request)?;
 
     // The text may have the short form and comments, which the page cannot read.
-    let played = shipped().parse(FILE, &text)?;
+    let played = parse(&text)?;
     Ok(json!({
         "run": player::live_json(&report, around),
         "guarantees": player::guarantees(&report),
@@ -67,7 +66,7 @@ pub(super) fn play(request: Play) -> Result<Value, Problem> {
 }
 
 pub(super) fn probe(request: Play) -> Result<Value, Problem> {
-    let scenario = shipped().parse(FILE, &request.scenario)?;
+    let scenario = parse(&request.scenario)?;
     let _language = translations(request.lang)?.enter(Some(&scenario));
     let last = request.steps.last().unwrap_or(&Value::Null);
     let operation = Operation::deserialize(&last["do"]["client"]["operation"])
@@ -100,7 +99,7 @@ fn steps_past(end: u64, past: u64) -> Vec<Value> {
 }
 
 pub(super) fn figure(scenario: &str, lang: Lang, width: Option<u16>) -> Result<Value, Problem> {
-    let scenario = shipped().parse(FILE, scenario)?;
+    let scenario = parse(scenario)?;
     let _language = translations(lang)?.enter(Some(&scenario));
     let (_, report) = run_first(&scenario)?;
     let figure = match width {

@@ -1,14 +1,12 @@
 //! Runs with a common beginning: they go on with another seed, or as copies with another fault.
 
-use std::collections::BTreeMap;
-
 use super::Simulation;
 use super::nodes::NodeRngs;
-use crate::protocol::node::{History, Interception, Node, Occasion};
+use crate::protocol::node::{Interception, Node, Occasion};
 use crate::rng::RngSet;
 use crate::scenario::Spec;
-use crate::time::{Duration, Instant};
-use crate::trace::{Digest, InvariantResult, Measurements, MessageCounts, Outcome, Stopped};
+use crate::time::Instant;
+use crate::trace::{InvariantResult, Outcome, Stopped};
 
 /// A run in progress, without the types of its protocol.
 pub trait Branch {
@@ -18,11 +16,8 @@ pub trait Branch {
     fn fork(&self, fault: Interception, is_watched: bool) -> Option<Box<dyn Branch>>;
     /// Runs to the end.
     fn end(self: Box<Self>) -> BranchEnd;
-    /// Runs to the end, and returns what a judge needs. The default has only the results of
-    /// [`end`](Self::end).
-    fn into_outcome(self: Box<Self>) -> Outcome {
-        self.end().into_bare_outcome()
-    }
+    /// Runs to the end, including the epilogue.
+    fn into_outcome(self: Box<Self>) -> Outcome;
 }
 
 /// What a search needs to know of a run.
@@ -34,28 +29,6 @@ pub struct BranchEnd {
     pub stopped: Stopped,
     /// The occasions after its last fault, in order, if it was watched.
     pub occasions: Vec<Occasion>,
-}
-
-impl BranchEnd {
-    /// Returns an outcome without counts, times and operations.
-    fn into_bare_outcome(self) -> Outcome {
-        Outcome {
-            seed: 0,
-            digest: Digest(0),
-            events: 0,
-            messages: MessageCounts::default(),
-            simulated: Duration::ZERO,
-            stopped: self.stopped,
-            invariants: self.invariants,
-            milestones: BTreeMap::new(),
-            faults: Vec::new(),
-            steps_not_executed: Vec::new(),
-            steps_without_effect: Vec::new(),
-            history: History::default(),
-            measurements: Measurements::default(),
-            inconclusive: None,
-        }
-    }
 }
 
 impl<N: Node> Simulation<N> {

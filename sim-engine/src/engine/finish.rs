@@ -6,7 +6,7 @@ use crate::id::{EventId, NodeId};
 use crate::protocol::invariants::End;
 use crate::protocol::node::{Meaning, Node, RunNotes};
 use crate::time::{Duration, Instant};
-use crate::trace::{EventKind, Measurements, Outcome, Recording, Sink, Stopped, Trace};
+use crate::trace::{EventKind, Measurements, Outcome, Recording, RunEnd, Sink, Stopped, Trace};
 
 impl<N: Node> Simulation<N> {
     /// Records the state of a node if it has changed and everything is recorded.
@@ -72,6 +72,7 @@ impl<N: Node> Simulation<N> {
         let end = End {
             at: self.now,
             history: &self.history,
+            links: &self.network,
             nodes: &self.hosts,
             node_list: &self.node_list,
             config: &self.config,
@@ -138,7 +139,14 @@ impl<N: Node> Simulation<N> {
         messages.in_flight = u64::try_from(self.mail.len()).unwrap_or(u64::MAX);
         let simulated = simulated(self.stopped, self.now, self.until);
         let overlaps = leaders.overlaps.iter().map(|time| time.end - time.start);
+        let end = self.plan.recovered_at.map(|start| RunEnd {
+            period: start..Instant::ZERO + simulated,
+            lost: self.lost_servers(),
+            history: None,
+            is_cut_short: false,
+        });
         Outcome {
+            end,
             inconclusive: None,
             seed: self.seed,
             digest: self.digest.digest(),

@@ -68,6 +68,10 @@ impl Links for Network {
                 })
     }
 
+    fn is_delayed(&self, from: NodeId, to: NodeId) -> bool {
+        self.changed.get(&(from, to)).unwrap_or(&self.usual).delay != self.base.delay
+    }
+
     fn is_severed(&self, from: NodeId, to: NodeId) -> bool {
         self.separates(from, to) || self.cuts.has(from, to) || self.separates_rooms(from, to)
     }

@@ -104,6 +104,9 @@ pub trait Protocol {
     const LIMITS: &'static [Limit] = &[];
     /// The operations and commands that a wide search adds.
     const EXTRAS: Extras = Extras::NONE;
+    /// The commands and the kinds of faults that break a guarantee by definition. A wide search
+    /// only draws such a fault if the scenario lists it, and never draws such a command.
+    const BEYOND_ASSUMPTIONS: &'static [&'static str] = &[];
     /// The options of the real system.
     const SPELLINGS: Spellings = Spellings::NONE;
     /// Whether nodes remember the [addresses](NodeList::address) of others, so that a restart with
@@ -190,9 +193,10 @@ pub trait Protocol {
         false
     }
 
-    /// Returns `true` if the fact with this name refuses the command of an administrator. `reply`
-    /// is that of its [`Meaning::Replies`](crate::Meaning::Replies), or else empty.
-    fn is_refusal(_fact: &str, _reply: &str) -> bool {
+    /// Returns `true` if the fact with this name refuses the command of an administrator.
+    /// `command` and `reply` are those of its [`Meaning::Replies`](crate::Meaning::Replies), or else
+    /// empty.
+    fn is_refusal(_fact: &str, _command: &str, _reply: &str) -> bool {
         false
     }
 

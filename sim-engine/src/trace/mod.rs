@@ -19,8 +19,8 @@ pub use events::{
     CrashCause, DropCause, EventKind, FaultView, NodePart, SelectorMatch, Trace, TraceEvent,
 };
 pub use outcome::{
-    FaultCount, Inconclusive, InvariantResult, Measurements, MessageCounts, Outcome, Status,
-    Stopped, ViolationRecord,
+    FaultCount, Inconclusive, InvariantResult, Measurements, MessageCounts, Outcome, RunEnd,
+    Status, Stopped, ViolationRecord,
 };
 pub use recorder::Recording;
 pub(crate) use recorder::Sink;

@@ -1,9 +1,10 @@
 //! The outcome of a run: counts, invariants, faults and measurements.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use super::digest::Digest;
-use crate::id::EventId;
+use crate::id::{EventId, NodeId};
 use crate::protocol::node::History;
 use crate::time::{Duration, Instant};
 
@@ -39,6 +40,21 @@ pub struct Outcome {
     pub measurements: Measurements,
     /// Why the checks of external programs are undecided. Their driver sets this.
     pub inconclusive: Option<Inconclusive>,
+    /// The last recovery. `None` for a run with neither an epilogue nor a `within`.
+    pub end: Option<RunEnd>,
+}
+
+/// The last recovery of a run, in which clients should be served.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RunEnd {
+    /// The time from its start to the end of the run.
+    pub period: Range<Instant>,
+    /// The servers that are down, paused or cut off.
+    pub lost: Vec<NodeId>,
+    /// The operations of the script and its epilogue. `None` if the outcome has all operations.
+    pub history: Option<History>,
+    /// Whether a limit of the engine has stopped the epilogue.
+    pub is_cut_short: bool,
 }
 
 /// The reason why a run of external programs can't decide an invariant.

@@ -2,7 +2,6 @@
 
 use sim_engine::{Duration, Excuse, Instant, Node, NodeId, Recovery, Window};
 
-use super::lasting::left_behind;
 use super::recovery::{node_fault, with_clients};
 
 /// The latest [hindrance](super::Recovers::hindrance) of a recovery.
@@ -108,7 +107,5 @@ fn is_heard<N: Node>(recovery: &Recovery<'_, N>, server: NodeId, listeners: &[No
 /// Says what is wrong with a server that isn't whole.
 fn fault_of<N: Node>(recovery: &Recovery<'_, N>, server: NodeId) -> String {
     let name = recovery.node_list().name(server);
-    left_behind(recovery, [server], "servers")
-        .or_else(|| node_fault(recovery, &[server]))
-        .unwrap_or_else(|| format!("{name} is only partially connected"))
+    node_fault(recovery, &[server]).unwrap_or_else(|| format!("{name} is only partially connected"))
 }

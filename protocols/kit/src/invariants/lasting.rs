@@ -1,4 +1,4 @@
-//! The faults that a script has left in place: which nodes remain, and how to tell its author.
+//! The servers that a script has lost: which nodes remain, and how to tell its author.
 
 use sim_engine::{Node, NodeId, Recovery};
 
@@ -17,7 +17,7 @@ pub fn remaining<N: Node>(
     nodes.into_iter().filter(|id| !recovery.is_lost(*id)).collect()
 }
 
-/// Says which nodes of a group the script has left with a fault, as in "two of three servers are
+/// Says which nodes of a group the script has lost, as in "two of three servers are
 /// still down". `noun` is the plural for the group. Returns `None` outside an epilogue.
 pub fn left_behind<N: Node>(
     recovery: &Recovery<'_, N>,
@@ -89,19 +89,6 @@ pub(super) fn stuck_client<S: Service>(recovery: &Recovery<'_, ServiceNode<S>>) 
     })
 }
 
-/// Returns a reason for suspension if a script has left a client paused or slow. Such a client
-/// would wait for replies however well the servers recover.
-pub(super) fn impaired_client<N: Node>(recovery: &Recovery<'_, N>) -> Option<String> {
-    if !recovery.is_epilogue() {
-        return None;
-    }
-
-    let mut nodes = recovery.node_list().iter();
-    let (id, client) =
-        nodes.find(|(id, node)| node.is_client && recovery.is_up(*id) && !recovery.is_well(*id))?;
-    Some(format!("{} is still {}", client.name, lasting_state(recovery, id)))
-}
-
 /// Returns a reason for suspension if the network loses messages throughout an epilogue. Use it
 /// for a protocol whose time limits don't allow for repeated messages.
 pub fn lasting_loss<N: Node>(recovery: &Recovery<'_, N>) -> Option<String> {
@@ -109,46 +96,14 @@ pub fn lasting_loss<N: Node>(recovery: &Recovery<'_, N>) -> Option<String> {
     has_loss.then(|| "the network loses messages at all times".to_owned())
 }
 
-/// Says what is still wrong with the link between two nodes in an epilogue.
-pub(super) fn lasting_link_fault<N: Node>(
-    recovery: &Recovery<'_, N>,
-    one: NodeId,
-    two: NodeId,
-) -> String {
-    let name = |id| recovery.node_list().name(id);
-    if let Some(lost) = [one, two].into_iter().find(|id| recovery.is_lost(*id)) {
-        return format!("{} is still {}", name(lost), lasting_state(recovery, lost));
-    }
-
-    // If one of them is a client, that is the node that has lost its connection to the system.
-    let is_client = recovery.node_list().node_spec(two).is_client;
-    let (one, two) = if is_client { (two, one) } else { (one, two) };
-    if recovery.is_silent_for(one, two) || recovery.is_silent_for(two, one) {
-        format!("{} is still cut off from {}", name(one), name(two))
-    } else {
-        format!("the link between {} and {} still has a fault", name(one), name(two))
-    }
-}
-
-/// The word that completes "n1 is still …" for a node outside the core of an epilogue.
+/// The word that completes "n1 is still …" for a server that a script has lost.
 pub(super) fn lasting_state<N: Node>(recovery: &Recovery<'_, N>, id: NodeId) -> &'static str {
-    let machine = recovery.machine(id);
-    let now = recovery.at;
-
     if !recovery.is_up(id) {
         "down"
-    } else if machine.was_stalled(now) {
-        if recovery.is_lost(id) { "paused" } else { "slow" }
-    } else if recovery.is_lost(id) {
-        "cut off"
-    } else if machine.had_clock_fault(now) {
-        "running with a wrong clock"
-    } else if machine.had_disk_fault(now) {
-        "running with a faulty disk"
-    } else if recovery.is_well(id) {
-        "cut off from some nodes"
+    } else if recovery.machine(id).is_paused() {
+        "paused"
     } else {
-        "about to crash"
+        "cut off"
     }
 }
 

@@ -9,7 +9,7 @@ use sim_engine::{
 };
 
 use super::hindrance::Hindrance;
-use super::lasting::{impaired_client, lasting_link_fault, lasting_state, stuck_client};
+use super::lasting::{lasting_state, stuck_client};
 use super::requirements::{Shortfall, Surroundings};
 
 use crate::service::{Service, ServiceNode};
@@ -97,7 +97,7 @@ impl<S: RecoveringService> Recovers for ServiceNode<S> {
     }
 
     fn suspension(recovery: &Recovery<'_, Self>) -> Option<String> {
-        // In an epilogue no fault ends, so more time can't help such a client.
+        // In an epilogue no server returns, so more time can't help such a client.
         let stuck_for_good = || recovery.is_epilogue().then(|| stuck_client(recovery))?;
         S::suspension(recovery).or_else(stuck_for_good)
     }
@@ -180,7 +180,6 @@ impl RecoveryWatch {
         }
         self.is_on = recovery.phase != Phase::Ends;
         self.suspension_at_end = None;
-        self.suspension = self.suspension.take().or_else(|| impaired_client(recovery));
         if self.suspension.is_some() {
             return false;
         }
@@ -213,7 +212,7 @@ impl RecoveryWatch {
             self.suspension = None;
         }
         if self.suspension.is_none() {
-            self.suspension = impaired_client(recovery).or_else(|| suspension(recovery));
+            self.suspension = suspension(recovery);
         }
         self.is_on = recovery.phase != Phase::Ends;
         recovery.phase == Phase::Ends && self.suspension.is_none()
@@ -264,7 +263,7 @@ pub fn impairment<N: Node>(recovery: &Recovery<'_, N>, servers: &[NodeId]) -> Op
 pub fn node_fault<N: Node>(recovery: &Recovery<'_, N>, nodes: &[NodeId]) -> Option<String> {
     let id = *nodes.iter().find(|id| !recovery.is_well(**id))?;
     let name = recovery.node_list().name(id);
-    if recovery.is_epilogue() {
+    if recovery.is_lost(id) {
         return Some(format!("{name} is still {}", lasting_state(recovery, id)));
     }
 
@@ -278,8 +277,9 @@ pub fn connection_fault<N: Node>(recovery: &Recovery<'_, N>, all: &[NodeId]) -> 
     for (position, one) in all.iter().enumerate() {
         let later = &all[position + 1..];
         if let Some(two) = later.iter().find(|two| !recovery.are_connected(*one, **two)) {
-            if recovery.is_epilogue() {
-                return Some(lasting_link_fault(recovery, *one, *two));
+            if let Some(lost) = [*one, *two].into_iter().find(|id| recovery.is_lost(*id)) {
+                let state = lasting_state(recovery, lost);
+                return Some(format!("{} is still {state}", node_list.name(lost)));
             }
             let one = node_list.name(*one);
             let two = node_list.name(*two);

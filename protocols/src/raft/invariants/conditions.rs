@@ -84,20 +84,11 @@ pub(super) fn no_election(recovery: &Recovery<'_>) -> Option<String> {
     disturbance(recovery, members.voters())
         .or_else(|| disturbance(recovery, outgoing?))
         .or_else(|| Some(timing.obstacle_to_elections()?.why))
-        .or_else(|| lasting_tie(recovery))
         .or_else(|| too_slow("an election", election, recovery.window.length()))
         .or_else(|| unapplied_configuration(recovery))
         .or_else(|| missed_configuration(recovery))
         .or_else(|| outrun_candidates(recovery))
         .or_else(|| race_for_terms(recovery))
-}
-
-/// Without random timeouts, the votes can split forever. A file that asks for a recovery gets
-/// that verdict, but an epilogue only reports the setting.
-fn lasting_tie(recovery: &Recovery<'_>) -> Option<String> {
-    let timeout = recovery.config().election_timeout;
-    let is_tied = recovery.is_epilogue() && timeout.min == timeout.max;
-    is_tied.then(|| "`election_timeout` has no range, so votes can split forever".to_owned())
 }
 
 /// The time for which the streams of etcd stay stalled after the faults have ended.

@@ -273,8 +273,6 @@ impl Server {
         }
         match message {
             Message::RequestVote(request) => self.on_request_vote(cx, from, request, out),
-            // Only etcd sends this, and its check of the membership has handled it.
-            Message::MemberRemoved => {}
             Message::RequestVoteReply(vote) => self.on_vote_reply(cx, from, vote, out),
             Message::PreVote(request) => self.on_pre_vote(cx, from, request, out),
             Message::PreVoteReply(vote) => self.on_pre_vote_reply(cx, from, vote, out),
@@ -292,8 +290,8 @@ impl Server {
             Message::ClientRequest { session, seq, operation } => {
                 self.on_request(cx, RequestId { client: from, session, seq }, operation, out);
             }
-            // Only clients receive these messages.
-            Message::ClientReply { .. } => {}
+            // Only clients receive replies. etcd's check of the membership has handled the other.
+            Message::ClientReply { .. } | Message::MemberRemoved => {}
         }
     }
 

@@ -155,7 +155,7 @@ impl Protocol for RedisCluster {
         invariants::recovery_time(&Extremes::at_start(config, node_list), link, disk)
     }
 
-    fn is_refusal(_: &str, reply: &str) -> bool {
+    fn is_refusal(_: &str, _: &str, reply: &str) -> bool {
         crate::redis::facts::is_refusal(reply)
     }
 

@@ -42,6 +42,8 @@ pub struct Document {
     assumed: Vec<rewrite::Assumption>,
     /// True for a scenario that has `protocol` at its top, or does not list its nodes.
     pub(crate) is_short: bool,
+    /// True if the short form must not shorten any timeout.
+    pub(crate) has_real_timeouts: bool,
     /// The role whose nodes `"nodes": 5` counts.
     pub(crate) counted_role: Option<String>,
 }
@@ -106,6 +108,7 @@ impl Document {
             moved: Vec::new(),
             assumed: Vec::new(),
             is_short: false,
+            has_real_timeouts: false,
             counted_role: None,
         })
     }

@@ -20,6 +20,7 @@ pub use verdict::Explored;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use reports::findings::{Finding, Subject, Weight};
 use serde_json::Value;
 use sim_engine::{Instant, Occasion, Recording, Stopped};
 
@@ -27,7 +28,7 @@ use crate::check::{Scenario, nodes_of};
 use crate::document::Problem;
 use crate::failure::Failure;
 use crate::file::{ActionFile, StepFile};
-use crate::run::{prepare, run};
+use crate::run::{FatalLoss, Prepared, first_fatal_loss, prepare, run};
 use crate::sweep::{Clock, Workers, catch};
 use walk::{Shortcuts, Walk};
 
@@ -122,9 +123,11 @@ impl<'s> Search<'s> {
         let own = (0..).zip(all).filter(|(number, _)| number % shards == shard - 1);
         let occasions: Vec<Occasion> = own.map(|(_, occasion)| occasion).collect();
         let mut levels = vec![Tally::default()];
+        let mut own_findings = Vec::new();
         if shard == 1 {
+            own_findings = self.judge_own_run(&walk.prepared)?;
             let outcome = catch(|| walk.start(&[], false).into_outcome());
-            levels[0].add_run(&walk.expectation, &[], outcome);
+            levels[0].add_run(&walk, &[], outcome);
             on_run(&[]);
         }
         for more in 0..self.faults {
@@ -135,7 +138,22 @@ impl<'s> Search<'s> {
                 break;
             }
         }
-        Ok(Explored::new(self, &walk.prepared, self.names()?, levels))
+        Ok(Explored::new(self, &walk.prepared, self.names()?, levels, own_findings))
+    }
+
+    /// What `run` finds in the file's own run, apart from invariants: all runs together decide those.
+    fn judge_own_run(&self, prepared: &Prepared) -> Result<Vec<Finding>, Problem> {
+        let own = catch(|| run(prepared, self.seed, Recording::Nothing).findings);
+        let mut findings = own.unwrap_or_default();
+        findings.retain(|finding| {
+            finding.weight != Weight::Counted
+                && finding.subject != Subject::Stopped
+                && prepared.violable().all(|invariant| invariant != finding.name)
+        });
+
+        let loss = first_fatal_loss(self.scenario, prepared, &|| true)?;
+        findings.extend(loss.as_ref().map(FatalLoss::finding));
+        Ok(findings)
     }
 
     /// The runs with a fault at one of these occasions, and exactly `more` later ones.

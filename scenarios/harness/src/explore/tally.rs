@@ -7,7 +7,8 @@ use reports::sweep::LetThrough;
 use sim_engine::{Outcome, Status, ViolationRecord};
 
 use super::placement::Placement;
-use crate::run::{Expectation, Observations, judge_run};
+use super::walk::Walk;
+use crate::run::{Observations, judge_run};
 
 /// The runs that violate one invariant, with or without a known limit as their cause.
 #[derive(Clone, Debug)]
@@ -17,6 +18,8 @@ pub struct Found {
     /// The faults of the first of these runs. No other one has fewer.
     pub faults: Vec<Placement>,
     pub violation: ViolationRecord,
+    /// The sentence about the settings that have caused it.
+    pub(super) setting: Option<String>,
 }
 
 /// A run that has panicked.
@@ -48,12 +51,12 @@ pub struct Tally {
 impl Tally {
     pub(super) fn add_run(
         &mut self,
-        expectation: &Expectation,
+        walk: &Walk<'_>,
         faults: &[Placement],
         outcome: Result<Outcome, String>,
     ) {
         self.runs += 1;
-        let outcome = match outcome {
+        let mut outcome = match outcome {
             Ok(outcome) => outcome,
             Err(message) => {
                 let faults = faults.to_vec();
@@ -62,7 +65,9 @@ impl Tally {
             }
         };
 
-        let findings = judge_run(expectation, &outcome, Observations::default());
+        let stuck = walk.prepared.check_end(&mut outcome);
+        let observations = Observations { stuck, ..Observations::default() };
+        let findings = judge_run(&walk.expectation, &outcome, observations);
         let is_undecided = findings.iter().any(|finding| finding.weight == Weight::Undecided);
         self.let_through.add_seed(&findings);
 
@@ -74,7 +79,10 @@ impl Tally {
             }
             if let Some(violation) = result.violation {
                 let faults = faults.to_vec();
-                self.add_found(Found { invariant: result.name, runs: 1, faults, violation });
+                let invariant = result.name;
+                let finding = findings.iter().find(|it| it.name == invariant);
+                let setting = finding.and_then(|it| it.setting.clone());
+                self.add_found(Found { invariant, runs: 1, faults, violation, setting });
             }
         }
         self.undecided += u64::from(is_undecided);

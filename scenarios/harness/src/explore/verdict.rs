@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use reports::findings::Weight;
+use reports::findings::{Finding, Weight};
 use reports::sweep::{Judgment, count};
 use sim_engine::InvariantKind;
 
@@ -22,6 +22,8 @@ pub struct Explored {
     pub runs: Vec<u64>,
     /// The invariants that no run has checked.
     pub unjudged: Vec<&'static str>,
+    /// The other ways in which the file's own run is not as expected.
+    own_findings: Vec<Finding>,
     seed: u64,
     faults: u8,
     lengths: Lengths,
@@ -38,6 +40,7 @@ impl Explored {
         prepared: &Prepared,
         names: Vec<String>,
         levels: Vec<Tally>,
+        own_findings: Vec<Finding>,
     ) -> Self {
         let runs = levels.iter().map(|level| level.runs).collect();
         let mut total = Tally::default();
@@ -52,7 +55,19 @@ impl Explored {
         let liveness =
             prepared.invariants.iter().filter(|info| info.kind == InvariantKind::Liveness);
         let liveness = liveness.map(|info| info.name).collect();
-        Self { total, runs, unjudged, seed, faults, lengths, shard, names, liveness, expectation }
+        Self {
+            total,
+            runs,
+            unjudged,
+            own_findings,
+            seed,
+            faults,
+            lengths,
+            shard,
+            names,
+            liveness,
+            expectation,
+        }
     }
 
     /// True if the scenario expects or allows this violation.
@@ -63,15 +78,23 @@ impl Explored {
 
     /// The sentence about the setting or the known limit that has caused a violation.
     pub fn cause(&self, found: &Found) -> Option<String> {
-        self.expectation.cause(found.invariant, found.violation.exemption)
+        let of_limit = || self.expectation.cause(found.invariant, found.violation.exemption);
+        found.setting.clone().or_else(of_limit)
     }
 
-    /// The verdict. Only invariants count: faults may prevent all else that a scenario expects.
+    /// The expectations that the file's own run fails, one sentence each.
+    pub fn unmet(&self) -> Vec<String> {
+        let failing = self.own_findings.iter().filter(|it| it.weight < Weight::Undecided);
+        failing.map(|finding| finding.why.clone()).collect()
+    }
+
+    /// The verdict. The added faults may prevent whatever a scenario expects besides invariants.
     pub fn judgment(&self) -> Judgment {
         let is_unexpected = |found| !self.is_expected(found);
         let is_whole = self.shard.1 == 1 && self.open().is_empty();
         let lacks_violation = !self.not_violated().is_empty();
         if self.total.panic.is_some()
+            || !self.unmet().is_empty()
             || self.total.found.iter().any(is_unexpected)
             || (lacks_violation && is_whole)
         {
@@ -85,7 +108,8 @@ impl Explored {
 
     /// What keeps the search from a statement on all its runs.
     pub fn open(&self) -> Vec<String> {
-        let mut open = Vec::new();
+        let undecided = self.own_findings.iter().filter(|it| it.weight == Weight::Undecided);
+        let mut open: Vec<String> = undecided.map(|finding| finding.why.clone()).collect();
         if self.total.is_cut_short {
             open.push("the time limit was reached".to_owned());
         }
@@ -127,9 +151,8 @@ impl Explored {
             let names = quoted(&self.not_violated());
             clauses.push(format!("none has the expected violation of {names}"));
         }
-        let ignored = self.expectation.beyond_invariants();
-        if !ignored.is_empty() {
-            clauses.push(format!("the search has not checked {}", quoted(&ignored)));
+        if !self.unmet().is_empty() {
+            clauses.push("the file's own run is not as expected".to_owned());
         }
         let suspensions = self.liveness.iter().filter_map(|name| self.total.suspended.get(name));
         if let Some(most) = suspensions.max().filter(|most| **most > self.total.runs / 2) {

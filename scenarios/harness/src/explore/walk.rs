@@ -74,7 +74,7 @@ impl Walk<'_> {
             faults.push(placement);
             if more == 0 {
                 let outcome = catch(|| self.fork(trunk, faults, false).into_outcome());
-                tally.add_run(&self.expectation, faults, outcome);
+                tally.add_run(self, faults, outcome);
                 (self.on_run)(faults);
             } else {
                 tally.add(self.visit_later(trunk, faults, more - 1));

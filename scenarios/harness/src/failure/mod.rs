@@ -75,7 +75,7 @@ use sim_engine::{Duration, Instant, Outcome, Recording, ViolationRecord};
 use crate::check::Scenario;
 use crate::document::{Problem, compact, suggest};
 use crate::file::FAILURE_FORMAT;
-use crate::run::{Prepared, Registry, prepare, run};
+use crate::run::{Prepared, Registry, STUCK, prepare, run};
 use crate::sweep::Workers;
 use origin::Origin;
 use pinned::pinned;
@@ -310,14 +310,24 @@ impl Failure {
 
     /// The scenario to run.
     pub fn scenario(&self) -> Result<Scenario, Problem> {
-        self.registry.parse_at_most("the failure file, in `run`", &compact(&self.run), BYTES_MAX)
+        // A failure lists all parts of its run, so it has no epilogue unless it states one.
+        let mut run = self.run.clone();
+        if let Some(fields) = run.as_object_mut() {
+            fields.entry("epilogue").or_insert(Value::Null);
+        }
+        self.registry.parse_at_most("the failure file, in `run`", &compact(&run), BYTES_MAX)
     }
 
     /// Checks the seed, the scenario and the name of the invariant, and prepares the run.
     pub fn ready(&self) -> Result<Ready, Problem> {
         let seed = self.seed.parse();
         let seed = seed.map_err(|_| Problem::new(format!("invalid seed `{}`", self.seed)))?;
-        let prepared = prepare(&self.scenario()?, &self.system, None)?;
+        let mut prepared = prepare(&self.scenario()?, &self.system, None)?;
+
+        // Minimizing leaves a deployment that is only meant to show one violation.
+        if self.invariant != STUCK {
+            prepared.end_check = None;
+        }
 
         let names = prepared.violable();
         if !names.clone().any(|name| name == self.invariant) {

@@ -55,8 +55,8 @@ pub struct ChaosFile {
     /// The nodes that recover at the end; all if absent.
     #[serde(default)]
     pub(crate) core: Option<Selectors>,
-    /// The time after `until` within which liveness properties must hold. If absent, they are not
-    /// checked.
+    /// The time after `until` within which liveness properties must hold. If absent, the
+    /// epilogue checks them.
     #[serde(default)]
     pub within: Option<Duration>,
 }

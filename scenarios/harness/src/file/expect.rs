@@ -52,9 +52,16 @@ pub struct ExpectFile {
     #[schemars(schema_with = "schema::bounds")]
     pub(crate) measurements: BTreeMap<String, Value>,
     /// Requires that clients are served again soon after any one server, or any `place`, is lost
-    /// for good. A test checks this in runs of its own, but a sweep doesn't.
+    /// for good. Partitura checks this in runs of its own. A variant inherits it.
     #[serde(default)]
     pub(crate) survives: Option<SurvivesFile>,
+}
+
+impl ExpectFile {
+    /// True if it requires that the system survives the loss of servers.
+    pub const fn has_survives(&self) -> bool {
+        self.survives.is_some()
+    }
 }
 
 /// The losses that a system must survive, and how quickly.

@@ -84,9 +84,8 @@ pub struct ScenarioFile {
     #[serde(default)]
     #[schemars(length(max = STEPS_MAX))]
     pub steps: Vec<StepFile>,
-    /// Checks after `duration` that the system recovers. Default: a script in the short form gets
-    /// one, unless it has `chaos`. `null` turns it off, and a `within` in `chaos` or in a `recover`
-    /// step takes its place.
+    /// Checks after `duration` that the system recovers and serves its clients. Every scenario gets
+    /// one, unless a `within` in `chaos` or in a `recover` step takes its place. `null` turns it off.
     #[serde(default)]
     pub(crate) epilogue: Option<EpilogueFile>,
     /// What the run must show. Default: no invariant is violated.
@@ -326,7 +325,7 @@ pub struct WorkloadFile {
     pub mix: BTreeMap<String, u32>,
 }
 
-/// A recovery after the end of a script, which checks the liveness properties and repairs nothing.
+/// A recovery after the end of a script, in which all faults end, but lost servers stay lost.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct EpilogueFile {

@@ -9,7 +9,7 @@ use sim_engine::Mutant;
 use super::protocol::Entry;
 use crate::check::Scenario;
 use crate::document::{Complaint, Path, Problem, suggest};
-use crate::file::ExpectFile;
+use crate::file::{ExpectFile, SurvivesFile};
 
 /// Finds the protocol of the system with this index in the registry.
 pub(super) fn find_protocol(scenario: &Scenario, index: usize) -> Result<&Entry, Problem> {
@@ -75,4 +75,22 @@ pub(super) fn choose_expectation(
         return (expect, root.key("systems").index(index).key("expect"));
     }
     (&file.expect, root.key("expect"))
+}
+
+/// The `survives` of the chosen expectation, with its path. An expectation that doesn't mention the
+/// field inherits that of the system, or else that of the scenario.
+pub(super) fn choose_survives<'s>(
+    scenario: &'s Scenario,
+    index: usize,
+    chosen: (&'s ExpectFile, Path),
+) -> Option<(&'s SurvivesFile, Path)> {
+    let root = Path::root();
+    let of_system = scenario.file.systems[index].expect.as_ref();
+    let of_system = of_system.map(|it| (it, root.key("systems").index(index).key("expect")));
+    let of_file = (&scenario.file.expect, root.key("expect"));
+
+    let candidates = [Some(chosen), of_system, Some(of_file)].into_iter().flatten();
+    let mut candidates = candidates.map(|(expect, path)| (expect, path.key("survives")));
+    let (expect, path) = candidates.find(|(_, path)| scenario.document.at(path).is_some())?;
+    Some((expect.survives.as_ref()?, path))
 }

@@ -28,6 +28,7 @@ impl Entry {
             incidents: P::INCIDENTS,
             limits: P::LIMITS,
             extras: P::EXTRAS,
+            beyond_assumptions: P::BEYOND_ASSUMPTIONS,
             strict: P::STRICT,
             spellings: P::SPELLINGS,
             build: build::<P>,

@@ -23,8 +23,8 @@ pub(super) struct EpiloguePlan {
 }
 
 impl EpiloguePlan {
-    /// Returns `None` if the file has no epilogue, if its own `within` checks the recovery instead,
-    /// or if the protocol has nothing to check in one.
+    /// Returns `None` if the file has no epilogue, or if its own `within` checks the recovery
+    /// instead.
     pub(super) fn new(draft: &Draft<'_>, names: &Names<'_>) -> Result<Option<Self>, Complaint> {
         let Some(file) = &draft.file.epilogue else { return Ok(None) };
         let workloads = Workloads::of_epilogue(file, names)?;
@@ -35,11 +35,7 @@ impl EpiloguePlan {
         let invariants = draft.entry.invariants.iter();
         let liveness = invariants.filter(|info| info.kind == InvariantKind::Liveness);
         let properties: Vec<_> = liveness.map(|info| info.name).collect();
-        Ok((!properties.is_empty()).then_some(Self {
-            length: file.duration,
-            properties,
-            workloads,
-        }))
+        Ok(Some(Self { length: file.duration, properties, workloads }))
     }
 
     /// The epilogue of one seed.

@@ -18,18 +18,19 @@
 //! Only `prepare` returns an error. A run that violates an invariant is an ordinary result.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use reports::figure_options::FigureOptions;
 use reports::findings::{self, Finding};
 use serde_json::Value;
 use sim_engine::{Exemption, InvariantInfo, Mutant, Outcome, Recording, Topology, Trace};
 
-use super::choice::{choose_expectation, choose_mutant, find_protocol};
+use super::choice::{choose_expectation, choose_mutant, choose_survives, find_protocol};
 use super::epilogue::extent_of_failure;
 use super::incident::{Incident, Observer};
 use super::judge::expectation::Expectation;
 use super::judge::judge_run;
-use super::loss::Survival;
+use super::loss::{EndCheck, Survival};
 use super::narration::Narration;
 use super::protocol::{Built, Draft, Entry, Extent, Logs, Runner};
 use super::randomize::SearchStart;
@@ -67,8 +68,11 @@ pub struct Prepared {
     pub expectation: Expectation,
     /// The expected replies, final states and measurements.
     pub(crate) incident: Incident,
-    /// The losses of servers that `test` tries.
+    /// The losses of servers that the system must survive.
     pub(super) survival: Option<Survival>,
+    /// The check that clients are served at the end. The seeds of a search share that of their
+    /// file. `None` for the servers of a user, whose tests choose their own checks.
+    pub(crate) end_check: Option<Arc<EndCheck>>,
     /// The invariants that are checked.
     pub invariants: &'static [InvariantInfo],
     /// The reasons for which the protocol rejects an operation because of its state.
@@ -149,6 +153,8 @@ pub fn prepare(
         check_system(scenario, &choice)
             .map_err(|complaint| scenario.problem_in(index, complaint, &problem_of))?;
 
+    let is_users_code = is_users_code(scenario, &built);
+
     // Decide how a run is told. The texts of the file do not describe one with another mutant.
     let own_seed = if overrides_file { None } else { scenario.own_seed() };
     let stories = is_scripted_incident(scenario, &choice, &built).then_some(built.stories);
@@ -172,6 +178,7 @@ pub fn prepare(
         expectation,
         incident,
         survival,
+        end_check: (!is_users_code).then(|| Arc::new(EndCheck::new(scenario, index))),
         invariants: built.invariants.unwrap_or(entry.invariants),
         refusals: entry.refusals,
         facts: entry.facts,
@@ -220,7 +227,7 @@ pub(super) fn run_and_judge(prepared: &Prepared, seed: u64, extent: Extent) -> R
 
     // Compare the run with the expectation.
     let mut observations = prepared.incident.compare(&outcome, &evidence, &trace.node_list);
-    observations.unchecked_recovery = trace.epilogue().and_then(|it| it.why_unchecked.clone());
+    observations.stuck = prepared.check_end(&mut outcome);
     let findings = judge_run(&prepared.expectation, &outcome, observations);
 
     // If the epilogue has failed the run, repeat the run to record that, too.
@@ -289,14 +296,13 @@ fn check_system(scenario: &Scenario, choice: &Choice<'_>) -> Result<Checked, Com
 
     // The expectation comes last, because the settings can decide which invariants exist.
     let (expect, path) = choose_expectation(scenario, choice.index, choice.overrides_file);
-    built.changed_settings.retain(|name| !scenario.has_usual_setting(choice.index, name));
     let mut expectation = Expectation::new(expect, &path, &draft, &mut built)?;
     expectation.why_no_faults = why_no_faults(scenario, built.chaos_times);
     let incident = Incident::new(expect, &path, &draft)?;
 
-    let path = path.key("survives");
-    let survives = expect.survives.as_ref();
-    let survival = survives.map(|it| Survival::new(it, &path, (scenario, &draft), &built.clients));
+    let survives = choose_survives(scenario, choice.index, (expect, path));
+    let survival =
+        survives.map(|(it, path)| Survival::new(it, &path, (scenario, &draft), &built.clients));
     Ok(Checked { built, expectation, incident, survival: survival.transpose()?, topology })
 }
 
@@ -315,13 +321,17 @@ fn why_no_faults(scenario: &Scenario, times: Option<ChaosTimes>) -> Option<Strin
     })
 }
 
+/// True for external programs and for the servers of a `Cluster`.
+fn is_users_code(scenario: &Scenario, built: &Built) -> bool {
+    built.logs.is_some() || scenario.registry.setup.is_some()
+}
+
 /// True if a run is drawn as the incident that the steps of its file describe.
 fn is_scripted_incident(scenario: &Scenario, choice: &Choice<'_>, built: &Built) -> bool {
     let file = &scenario.file;
 
     // Under random faults and in a user's code, a violation is a bug to look for.
-    let is_users_code = built.logs.is_some() || scenario.registry.setup.is_some();
-    if file.chaos.is_some() || is_users_code {
+    if file.chaos.is_some() || is_users_code(scenario, built) {
         return false;
     }
 

@@ -231,6 +231,9 @@ pub struct Entry {
     /// What a wide search adds.
     #[doc(hidden)]
     pub extras: sim_engine::Extras,
+    /// The commands and kinds of faults that a wide search leaves out.
+    #[doc(hidden)]
+    pub beyond_assumptions: &'static [&'static str],
     /// The conditions under which it promises everything.
     #[doc(hidden)]
     pub strict: &'static [sim_engine::Strict],
@@ -273,8 +276,6 @@ pub struct Built {
     pub(super) lesson: super::lesson::Lesson,
     pub(crate) exemptions: Vec<Exemption>,
     pub(crate) limits: Vec<sim_engine::Limit>,
-    /// The settings of those limits whose values differ from the defaults.
-    pub(crate) changed_settings: Vec<&'static str>,
     /// The names of the clients.
     pub(crate) clients: Vec<String>,
     pub(crate) warnings: Vec<Complaint>,

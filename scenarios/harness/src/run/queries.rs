@@ -4,6 +4,7 @@ use sim_engine::{
     Branch, Duration, FaultCount, History, Interception, InvariantResult, Outcome, Recording, Trace,
 };
 
+use super::judge::unserved::STUCK;
 use super::prepared::Prepared;
 use super::protocol::{Delays, Drawn, Facts, Fork, Timetable, Variation};
 
@@ -30,7 +31,10 @@ impl Prepared {
 
     /// The names under which a run can have a violation.
     pub fn violable(&self) -> impl Iterator<Item = &'static str> + Clone + use<> {
-        self.invariants.iter().map(|info| info.name).chain([InvariantResult::ASSERTIONS])
+        let lacks_stuck = self.invariants.iter().all(|info| info.name != STUCK);
+        let of_any_run =
+            lacks_stuck.then_some(STUCK).into_iter().chain([InvariantResult::ASSERTIONS]);
+        self.invariants.iter().map(|info| info.name).chain(of_any_run)
     }
 
     /// Runs `seed` so that the invariants get all steps, whatever they declare.
@@ -52,9 +56,9 @@ impl Prepared {
         self.runner.faults(outcome)
     }
 
-    /// True if it expects replies, final states or measurements, which random settings drop.
-    pub fn states_an_incident(&self) -> bool {
-        !self.incident.is_empty()
+    /// True if the system must survive the loss of servers.
+    pub(crate) const fn has_losses(&self) -> bool {
+        self.survival.is_some()
     }
 
     /// How long a recovery takes with these delays, or why progress is not guaranteed.

@@ -1,6 +1,5 @@
 //! The generic part. It is small because it is compiled for each protocol.
 
-use serde_json::Value;
 use sim_engine::{
     Action, Branch, Chaos, ChaosKind, DiskSpec, Duration, Fault, FaultCount, FilterAction, History,
     Instant, Interception, Limit, Link, Mutant, Node, NodeId, NodeList, Outcome, PlannedOperation,
@@ -14,7 +13,6 @@ use super::own::DrawnCommand;
 use super::protocol::{
     Built, Delays, Draft, Drawn, Extent, Facts, Fork, Runner, Timetable, Variation,
 };
-use super::standalone::without;
 use super::steps::{Planned, check_no_move, plan_chaos, plan_steps};
 use super::typed_commands::{administered, spelling};
 use super::typed_nodes::{check_roles, complaint, durables, node_list};
@@ -83,7 +81,6 @@ pub fn build_with<P: Protocol + 'static>(
     let faults = file.chaos.iter().flat_map(|chaos| &chaos.kinds).map(String::as_str);
     let exemptions = P::exemptions(&config, &faults.collect::<Vec<_>>());
     let late = node_list.ids().zip(&draft.node_specs).filter(|(_, node_spec)| node_spec.is_late);
-    let changed_settings = changed_settings(stated, &limits, describe_config::<P>);
     // The systems of a comparison get the same faults.
     let timeout = P::failure_timeout(&config).filter(|_| file.systems.len() == 1);
     let chaos_times = file.chaos.as_ref().map(|chaos| chaos.paced(file.duration, timeout));
@@ -118,7 +115,6 @@ pub fn build_with<P: Protocol + 'static>(
         subjects,
         lesson,
         exemptions,
-        changed_settings,
         clients: client_names(&names),
         warnings,
         chaos_times,
@@ -131,22 +127,6 @@ pub fn build_with<P: Protocol + 'static>(
 fn client_names(names: &Names<'_>) -> Vec<String> {
     let clients = names.node_list.iter().filter(|(_, node)| node.is_client);
     clients.map(|(_, node)| node.name.clone()).collect()
-}
-
-/// All values of a config, including its defaults. `None` if it is invalid.
-fn describe_config<P: Protocol>(config: &Value) -> Option<String> {
-    Some(format!("{:?}", typed::<<P::Node as Node>::Config>(config, &Path::root()).ok()?))
-}
-
-/// The settings of `limits` that a config changes: leaving one of them out makes a difference.
-fn changed_settings(
-    config: &Value,
-    limits: &[Limit],
-    describe: fn(&Value) -> Option<String>,
-) -> Vec<&'static str> {
-    let settings = limits.iter().flat_map(|limit| limit.settings).copied();
-    let stated = settings.filter(|name| config.get(name).is_some());
-    stated.filter(|name| describe(&without(config, &[name])) != describe(config)).collect()
 }
 
 /// What the engine needs to know of the file and the protocol.
@@ -239,6 +219,7 @@ impl<P: Protocol> Runner for Typed<P> {
         let options = &mut spec.options;
         options.interceptions = faults;
         options.is_watched = is_watched;
+        options.epilogue = self.epilogue.as_ref().map(|plan| plan.draw(seed, false));
         options.panic_message = self.panic_message;
         Some(self.engine.branch.as_ref()?(spec))
     }

@@ -25,6 +25,7 @@ pub use budget::run_all;
 pub use sample::{demands_gaps, judge_merged};
 pub(crate) use seed::run_seed;
 pub use seed::{FailingSeed, Reason};
+pub use survival::add_fatal_loss;
 pub use vary::variations;
 pub use verdict::Extent;
 pub use workers::{Clock, Done, Workers, cpu_time};

@@ -44,7 +44,7 @@ impl Sweep<'_> {
         // A script may be meant to fail each operation. A plain workload is not.
         let file = &self.scenario.file;
         let is_load = file.steps.is_empty() && file.chaos.is_none() && !file.workload.is_empty();
-        summary.needs_success |= is_load && prepared.expectation.stated_of_workload().is_empty();
+        summary.needs_success |= is_load && !prepared.expectation.describes_workload();
 
         if let Some(first) = own.unmet.first_mut() {
             *first = format!("with the file's own seed {seed}: {first}");

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reports::findings::{Finding, Subject, Weight, known_limit_sentence};
+use reports::findings::{Finding, Subject, Weight, acceptance_sentence, known_limit_sentence};
 use reports::sweep::{Cause, Operations, Overdue, Seconds};
 use serde::{Deserialize, Serialize};
 use sim_engine::{
@@ -76,8 +76,6 @@ pub(crate) struct Ended {
     pub(crate) why_suspended: Option<String>,
     /// Why invariants are undecided, if any are.
     pub(crate) why_undecided: Option<String>,
-    /// The fields of `expect` that do not apply to what the seed has drawn.
-    pub(crate) dropped: Vec<&'static str>,
     /// The conditions of a strict seed.
     pub(crate) strict: Option<&'static Strict>,
     pub(crate) turmoil: Turmoil,
@@ -149,7 +147,6 @@ fn summarize(prepared: &Prepared, run: &Run) -> Ended {
         has_excused_failure: with(Status::Suspended).any(|result| is_overdue(&result)),
         why_suspended: with(Status::Suspended).find_map(|result| result.suspended.clone()),
         why_undecided: with(Status::Undecided).next().map(|_| why_undecided(outcome)),
-        dropped: expectation.dropped().to_vec(),
         strict: prepared.strict,
         turmoil: run.trace.turmoil(),
         unavailable: outcome.measurements.unavailable,
@@ -187,10 +184,12 @@ fn breach(
     let is_accepted = finding.weight == Weight::Counted;
     let cause = if is_accepted {
         None
-    } else if finding.setting.is_some() {
-        finding.setting.clone().map(Cause::Setting)
+    } else if let Some(setting) = &finding.setting {
+        let acceptance = expectation.can_accept(invariant).then(|| acceptance_sentence(invariant));
+        let clauses: Vec<String> = [setting.clone()].into_iter().chain(acceptance).collect();
+        Some(Cause::Setting(clauses.join("; ")))
     } else {
-        let to_exempt = expectation.can_exempt(invariant).then_some(invariant);
+        let to_exempt = expectation.can_accept(invariant).then_some(invariant);
         violation.exemption.map(|limit| Cause::KnownLimit(known_limit_sentence(limit, to_exempt)))
     };
     Some(Breach { invariant, at: violation.at, why: violation.why.clone(), is_accepted, cause })
@@ -288,6 +287,7 @@ const fn reason_of(finding: &Finding) -> Option<Reason> {
         (Weight::Fails, Subject::ForbiddenFact) => Some(Reason::ForbiddenFact),
         (Weight::Fails, _) => Some(Reason::Violated),
         (Weight::Undecided, Subject::Stopped) => Some(Reason::EventLimit),
+        (Weight::Undecided, Subject::UncheckedRecovery) => None,
         (Weight::Undecided, _) => Some(Reason::Undecided),
         _ => None,
     }

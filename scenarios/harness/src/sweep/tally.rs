@@ -11,7 +11,7 @@ use reports::sweep::{
     Aborted, Exempt, Expected, FORMAT, FaultTally, InvariantTally, LongestOutage, Seconds,
     SeedCause, Seeds, StepTally, SweepSummary, Violated, append,
 };
-use sim_engine::{DigestHasher, Exemption, InvariantInfo, InvariantKind, Status};
+use sim_engine::{DigestHasher, Exemption, InvariantInfo, Status};
 
 use super::Sweep;
 use super::seed::{Abort, Breach, Ended, SeedResult};
@@ -158,18 +158,15 @@ fn of_seed(
     digest.word(ended.digest);
     one.digest = digest.digest().to_string();
     add_search(sweep, &mut one, ended);
-    add_examples(sweep, prepared, &mut one, ended);
+    add_examples(sweep, &mut one, ended);
     one
 }
 
 /// Adds how hard the faults of a seed were, and what it has left unjudged.
 fn add_search(sweep: &Sweep<'_>, one: &mut SweepSummary, ended: &Ended) {
     let is_excused = ended.has_excused_failure || one.exempt.iter().any(|it| it.violated > 0);
-    let has_liveness = one.invariants.iter().any(|it| it.kind == InvariantKind::Liveness.word());
-    let is_unchecked = sweep.scenario.file.chaos.is_some() && has_liveness && !has_recovery(sweep);
     one.strict_seeds = u64::from(ended.strict.is_some());
     one.excused_seeds = u64::from(is_excused);
-    one.unchecked_recoveries = u64::from(is_unchecked);
     if let Some(chaos) = &sweep.scenario.file.chaos {
         one.searched_seeds = u64::from(sweep.randomizes || chaos.search != Search::Plain);
         one.lasting_faults = ended.turmoil.faults;
@@ -179,16 +176,13 @@ fn add_search(sweep: &Sweep<'_>, one: &mut SweepSummary, ended: &Ended) {
 }
 
 /// Adds the seed as an example of whatever it has shown.
-fn add_examples(sweep: &Sweep<'_>, prepared: &Prepared, one: &mut SweepSummary, ended: &Ended) {
+fn add_examples(sweep: &Sweep<'_>, one: &mut SweepSummary, ended: &Ended) {
     let seed = one.seeds.from;
     one.late.clone_from(&ended.late);
     one.unrecovered.clone_from(&ended.unrecovered);
     add_findings(one, seed, ended);
     if sweep.scenario.file.chaos.is_none() && !sweep.scenario.file.steps.is_empty() {
         one.longest_outage = LongestOutage::of_seed(seed, ended.unavailable);
-    }
-    if !prepared.expectation.stated_of_workload().is_empty() {
-        one.unchecked_fields = Some(ended.dropped.iter().map(ToString::to_string).collect());
     }
 
     let cause = |why: &String| SeedCause::new(seed, why.clone());

@@ -40,6 +40,7 @@ impl Test {
             let explored = search.run(&workers, &|_| ())?;
             self.check_escape()?;
             let mut sentences = vec![explored.statement()];
+            sentences.extend(explored.unmet());
             sentences.extend(explored.open());
             if let Some(panic) = &explored.total.panic {
                 sentences.push(panic.message.clone());

@@ -26,7 +26,7 @@ use crate::failure::{CARGO_TEST, Failure};
 use crate::output::command;
 use crate::run::panics::catch_panics;
 use crate::run::{describe_storm, prepare};
-use crate::sweep::{Extent, FailingSeed, Kept, Reason, Sweep, Workers, guarded};
+use crate::sweep::{Extent, FailingSeed, Kept, Reason, Sweep, Workers, add_fatal_loss, guarded};
 use inspection::Depth;
 use minimize::Minimizer;
 use verdict::Results;
@@ -179,7 +179,7 @@ impl Test {
             sweep.judge(&mut summary, &self.seeds, Extent::Whole, &workers)?;
             if !self.is_of_code() {
                 sweep.add_own_run(&mut summary)?;
-                sweep.add_losses(&mut summary)?;
+                add_fatal_loss(&mut summary, sweep.try_losses(&workers)?);
             }
             summary.notes().iter().for_each(|sentence| note(&summary.label(), sentence));
             for clause in summary.remarks().clauses() {

@@ -4,10 +4,10 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 use indicatif::{ProgressBar, ProgressStyle};
+use partitura::Problem;
 use partitura::internal::output::command::quoted;
 use partitura::internal::output::files::Drafts;
 use partitura::internal::sweep::Workers;
-use partitura::{Problem, Scenario};
 use partitura_audit::{
     Audit, Credentials, Input, Limits, Output, Request, Seeds, Snapshot, Target, wrapped,
 };
@@ -184,7 +184,7 @@ pub(crate) fn answer(arguments: &AuditArguments) -> Result<Answer, Problem> {
     let audit = with_progress(|bar| Audit::run(&request, workers(), bar))?;
     let with_disputed;
     let mut output = Output {
-        language_of: &|scenario| translations.enter(Some(&Scenario::from(scenario.clone()))),
+        language_of: &|scenario| translations.enter(Some(&scenario.clone())),
         audit: &audit,
         limits: Limits { outage: arguments.max_outage, loss: arguments.max_loss },
         folder: &folder,

@@ -251,6 +251,7 @@ impl Done<'_> {
         let (sign, word) = explored.judgment().words();
         let mut lines = vec![format!("{scenario} · {}", self.system)];
         lines.push(format!("{sign} {}", translate(&explored.statement())));
+        lines.extend(explored.unmet().iter().map(|why| format!("  ✕ {}", translate(why))));
         lines.extend(
             explored.open().iter().map(|reason| indented(2, &format!("undecided: {reason}"))),
         );
@@ -278,7 +279,7 @@ impl Done<'_> {
                 _ => translate(&note).into_owned(),
             };
             for line in wrap_columns(&note, width - HEADING_COLUMNS) {
-                lines.push(format!("  {}{line}", padded(std::mem::take(&mut heading), 12)));
+                lines.push(format!("  {} {line}", padded(std::mem::take(&mut heading), 11)));
             }
         }
         let mut text = lines.join("\n") + "\n";

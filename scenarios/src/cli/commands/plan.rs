@@ -10,11 +10,12 @@ use partitura::Scenario;
 use partitura::internal::document::Problem;
 use partitura::internal::failure::Failure;
 use partitura::internal::sweep::{
-    Clock, Extent, Kept, Reason, Sweep, Workers, guarded, panics_are_results, run_all,
+    Clock, Extent, Kept, Reason, Sweep, Workers, add_fatal_loss, guarded, panics_are_results,
+    run_all,
 };
 use reports::Report;
 use reports::program::as_called;
-use reports::sweep::{Operations, Replayed, SweepSummary, Violated, count};
+use reports::sweep::{Operations, OwnRun, Replayed, SweepSummary, Violated, count};
 
 use crate::cli::answer::io_problem;
 use crate::cli::args::ranges::{SeedRange, Shard, budget};
@@ -109,7 +110,7 @@ impl Plan<'_> {
         let is_whole = self.limits.is_whole();
         advice::before_runs(seed_count(&sweeps));
         for case in self.cases {
-            mishaps.note(&advice::on_wide_search(&case.scenario, case.randomizes));
+            mishaps.note(&advice::on_short_timeouts(&case.scenario));
         }
         let workers = interrupt::workers(self.limits.jobs);
         let bar = progress(&sweeps);
@@ -121,7 +122,11 @@ impl Plan<'_> {
         let kept = folder.map(|folder| Kept::in_folder(folder.join("blocks"))).unwrap_or_default();
         let commit = records::commit();
         panics_are_results();
+
+        // The losses come first, because the seeds may use up the budget.
         let list: Vec<_> = sweeps.iter().map(|(sweep, _)| sweep).collect();
+        let mut losses = self.try_losses(&list, &workers)?.into_iter();
+
         let mut limited_seeds = BTreeMap::<String, Vec<u64>>::new();
         let mut summaries = run_all(&list, &workers, &mut |sweep| {
             sweep.run(&workers, &kept, &|n| bar.inc(n), &mut |seed| {
@@ -144,7 +149,8 @@ impl Plan<'_> {
         for ((sweep, _), summary) in sweeps.iter().zip(&mut summaries) {
             input::note_warnings(&sweep.prepare()?);
             sweep.judge(summary, &(self.seeds.from..self.seeds.to), extent, &workers)?;
-            self.add_own_run(sweep, summary)?;
+            self.add_own_run(sweep, summary, &workers)?;
+            add_fatal_loss(summary, losses.next().flatten());
             summary.file = Some(sweep.scenario.argument())
                 .filter(|it| *it != summary.scenario)
                 .map(command::quoted);
@@ -173,9 +179,30 @@ impl Plan<'_> {
         Ok(swept)
     }
 
-    /// Adds the results of the file's own seed and of `survives` to a summary, if its case asks for
-    /// that.
-    fn add_own_run(&self, sweep: &Sweep<'_>, summary: &mut SweepSummary) -> Result<(), Problem> {
+    /// For each sweep, the first run of `survives` that doesn't pass.
+    fn try_losses(
+        &self,
+        sweeps: &[&Sweep<'_>],
+        workers: &Workers,
+    ) -> Result<Vec<Option<OwnRun>>, Problem> {
+        // These runs have seeds of their own, so only the first shard has them.
+        if self.limits.shard.is_some_and(|shard| shard.number > 1) {
+            return Ok(Vec::new());
+        }
+        sweeps.iter().map(|sweep| sweep.try_losses(workers)).collect()
+    }
+
+    /// Adds the result of the file's own seed to a summary, if its case asks for that.
+    fn add_own_run(
+        &self,
+        sweep: &Sweep<'_>,
+        summary: &mut SweepSummary,
+        workers: &Workers,
+    ) -> Result<(), Problem> {
+        if workers.is_interrupted() {
+            return Ok(());
+        }
+
         let case =
             self.cases.iter().find(|case| case.scenario.argument() == sweep.scenario.argument());
         let Some(plain) = case.and_then(|case| case.plain.as_deref()) else { return Ok(()) };
@@ -187,11 +214,6 @@ impl Plan<'_> {
         // The option `--search` makes another run of that seed, which must pass as well.
         if summary.is_met() && case.is_some_and(|case| case.sets != plain.sets) {
             sweep.add_own_run(summary)?;
-        }
-
-        // The losses have seeds of their own, so only the first shard runs them.
-        if self.limits.shard.is_none_or(|shard| shard.number == 1) {
-            unsearched.add_losses(summary)?;
         }
         Ok(())
     }

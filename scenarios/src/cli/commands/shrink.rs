@@ -284,7 +284,7 @@ fn in_words(
     time: &str,
     file: Option<&Path>,
 ) -> Result<String, Problem> {
-    let scenario = Scenario::from(failure.scenario()?);
+    let scenario = failure.scenario()?;
     let Failure { invariant, at, why, .. } = failure;
     let needs = needs(failure, &scenario);
     let mut out = format!("`{invariant}` is violated at {at}: {why}\nIt fails with {needs}.\n");

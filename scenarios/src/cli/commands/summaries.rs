@@ -333,7 +333,7 @@ pub(super) fn parse_summaries(file: &str, value: Value) -> Result<Vec<SweepSumma
     let list = value.as_array().filter(|list| !list.is_empty()).cloned();
     let list = list.unwrap_or_else(|| vec![value]);
     let summary = |value: Value| match value["format"].as_str() {
-        Some(FORMAT) => parse(value).map_err(problem),
+        Some(FORMAT) => parse(old_summary::without_old_remarks(value)).map_err(problem),
         Some(OLD_FORMAT) => parse(old_summary::upgrade(value)).map_err(problem),
         Some(other) => Err(problem(format!("unsupported format `{other}`; expected `{FORMAT}`"))),
         None => Err(problem("not the summary of a sweep".to_owned())

@@ -26,6 +26,10 @@ use crate::cli::written::folder;
 use crate::cli::written::mishaps::Mishaps;
 use crate::cli::{input, output, terminal};
 
+/// The default number of seeds. The catalog has hundreds of scenarios, so each gets fewer.
+const SEEDS: u64 = 100;
+const CATALOG_SEEDS: u64 = 20;
+
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent flags")]
 pub(crate) struct TestArguments {
@@ -36,9 +40,9 @@ pub(crate) struct TestArguments {
     /// Run only scenarios of this protocol
     #[arg(long, value_name = "PROTOCOL")]
     family: Option<String>,
-    /// Seeds from A to B-1; N means 0..N
-    #[arg(long, value_name = "A..B", allow_hyphen_values = true, default_value = "0..20")]
-    seeds: SeedRange,
+    /// Seeds from A to B-1; N means 0..N [default: 0..100, or 0..20 for the built-in scenarios]
+    #[arg(long, value_name = "A..B", allow_hyphen_values = true)]
+    seeds: Option<SeedRange>,
     /// Override a field of each scenario; repeatable
     #[arg(long = "set", value_name = "PATH=VALUE")]
     sets: Vec<String>,
@@ -77,6 +81,8 @@ pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
     #[cfg(unix)]
     crate::external::announce_programs();
     let TestArguments { seeds, limits, fail_fast: fails_fast, ref printing, .. } = *arguments;
+    let usual_seeds = if names_files(&arguments.words) { SEEDS } else { CATALOG_SEEDS };
+    let seeds = seeds.unwrap_or(SeedRange { from: 0, to: usual_seeds });
     let translations = arguments.language.load()?;
     let folder = (!arguments.no_files).then(|| arguments.out.clone());
     let baseline = printing.prepare(folder.as_deref(), limits.is_whole())?;
@@ -113,13 +119,18 @@ pub(crate) fn answer(arguments: &TestArguments) -> Result<Answer, Problem> {
     Ok(mishaps.report(Answer { out, notes, verdict, code }))
 }
 
+/// True if the words are files and folders, and not a search in the catalog.
+fn names_files(words: &[String]) -> bool {
+    words.iter().any(|word| is_path(word) || Path::new(word).is_dir())
+}
+
 /// The scenarios of the given files and folders, or else those of the catalog that match. Each
 /// comes with its variants.
 fn cases(arguments: &TestArguments, account: &mut Account) -> Result<Vec<Case>, Problem> {
     let words = &arguments.words;
     let family = arguments.family.as_deref();
     let mut scenarios = Vec::new();
-    if words.iter().any(|word| is_path(word) || Path::new(word).is_dir()) {
+    if names_files(words) {
         for word in words {
             if Path::new(word).is_dir() {
                 scenarios.extend(account.load_folder(word)?);

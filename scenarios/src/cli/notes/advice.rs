@@ -1,8 +1,6 @@
 //! Notes before a search: on the optimized program, and on what random settings do not check.
 
 use partitura::Scenario;
-use partitura::internal::document::quoted;
-use partitura::internal::run::{Prepared, prepare};
 
 use crate::cli::program::optimized_command;
 
@@ -48,28 +46,16 @@ pub(in crate::cli) fn on_assumptions(scenario: &Scenario) -> String {
     format!("{}\n", crate::cli::output::wrapped(&format!("{heading}: {}", assumed.join("; ")), 2))
 }
 
-/// The note for a run that does not check some expectations of its file.
-pub(in crate::cli) fn on_dropped_fields(prepared: &Prepared) -> String {
-    let dropped = prepared.expectation.dropped();
-    if dropped.is_empty() {
+/// The note for a scenario whose runs have shorter timeouts than the real system.
+pub(in crate::cli) fn on_short_timeouts(scenario: &Scenario) -> String {
+    let timeouts = scenario.shortened_timeouts();
+    if timeouts.is_empty() {
         return String::new();
     }
-    format!("note: not checked, because the seed draws its own workload: {}\n", quoted(dropped))
-}
-
-/// The note for a scenario with expectations that a wide search checks only in some seeds.
-pub(in crate::cli) fn on_wide_search(scenario: &Scenario, randomizes: bool) -> String {
-    let search = scenario.file.chaos.as_ref().map(|chaos| chaos.search);
-    if randomizes || search != Some(partitura::Search::Wide) {
-        return String::new();
+    let mut note =
+        format!("shorter timeouts than the real defaults are assumed: {}", timeouts.join(", "));
+    if scenario.file.expect.has_survives() {
+        note += "; the runs of `survives` use the real ones";
     }
-    let extent = "are checked only in every fourth seed of a wide search";
-    let states_an_incident = |system: &&str| {
-        prepare(scenario, system, None).is_ok_and(|prepared| prepared.states_an_incident())
-    };
-    if !scenario.systems().iter().any(states_an_incident) {
-        return String::new();
-    }
-    let fields = "`expect.replies`, `expect.nodes` and `expect.measurements`";
-    format!("note: {}: {fields} {extent}\n", scenario.label())
+    format!("note: {}: {}\n", scenario.label(), reports::lang::translate(&note))
 }

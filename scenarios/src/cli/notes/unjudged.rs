@@ -118,7 +118,7 @@ fn repeated(sweep: &Sweep<'_>, seeds: impl Iterator<Item = u64>) -> Vec<(Randomi
     let repeat = |seed| {
         let (scenario, prepared) = sweep.of_seed(seed)?;
         let outcome = run(&prepared, seed, Recording::Nothing).outcome;
-        Ok((Randomized { scenario: scenario.into(), prepared, changes: Vec::new() }, outcome))
+        Ok((Randomized { scenario, prepared, changes: Vec::new() }, outcome))
     };
     seeds.filter_map(|seed| guarded(|| repeat(seed)).ok()).collect()
 }

@@ -111,7 +111,7 @@ pub(in crate::cli) fn write_sweeps(
                 (
                     sweep
                         .of_seed(seed)
-                        .and_then(|(scenario, system)| sample(&scenario.into(), &system, seed)),
+                        .and_then(|(scenario, system)| sample(&scenario, &system, seed)),
                     false,
                 )
             };
@@ -119,7 +119,7 @@ pub(in crate::cli) fn write_sweeps(
             let runs = runs.into_iter().collect::<Result<_, _>>()?;
             series.push(Series { system: sweep.system.to_owned(), varied: varied.to_vec(), runs });
         }
-        let scenario = first.scenario.clone().into();
+        let scenario = first.scenario.clone();
         let charts = charts(&scenario, &series, !first.changes.is_empty());
         let mut words = vec![format!("Seeds {seeds:?} of {}", first.scenario.label())];
         let is_common = |change: &&String| varied.iter().all(|it| !change.contains(it));

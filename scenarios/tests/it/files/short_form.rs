@@ -51,7 +51,7 @@ fn a_protocol_and_a_fault_are_a_sweep_with_a_checked_recovery() {
         }
         folder.file("s.json", &file.to_string());
         let (code, out, notes) = folder.texts("sweep s.json --seeds 4 --no-files --format json");
-        assert!(code == 0 && !out.contains("unchecked_recoveries"), "{protocol}: {notes}{out}");
+        assert!(code == 0 && !out.contains("ended_stuck"), "{protocol}: {notes}{out}");
     }
 }
 

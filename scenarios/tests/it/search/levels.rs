@@ -132,7 +132,7 @@ fn the_random_faults_of_an_earlier_failure_file_keep_their_beat() {
         "invariant": "log-matching", "at": "", "why": "", "command": "", "run": mild(),
     });
     let failure = Failure::parse(shipped(), "old", &file.to_string());
-    assert_eq!(first_faults(&failure.unwrap().scenario().unwrap().into()).len(), 1);
+    assert_eq!(first_faults(&failure.unwrap().scenario().unwrap()).len(), 1);
 }
 
 #[test]

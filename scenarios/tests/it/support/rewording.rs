@@ -41,7 +41,7 @@ pub(crate) fn reworded(report: &Report) -> Report {
 
         // The findings on an invariant follow its new name.
         for finding in other.findings.iter_mut().filter(|finding| finding.name == old_name) {
-            finding.name = result.name.to_owned();
+            result.name.clone_into(&mut finding.name);
             if let Some(violation) = &result.violation {
                 finding.why = violation_sentence(result.name, violation);
             }

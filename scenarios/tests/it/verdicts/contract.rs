@@ -177,18 +177,20 @@ fn explore_counts_the_harm_of_its_runs() {
     });
     let folder = Folder::new("explored");
     folder.file("f.json", &file.to_string());
-    assert_result(&folder, "explore f.json --faults 1", 0, "with unserved clients (writes)");
+    assert_result(&folder, "explore f.json --faults 1", 0, "that ended stuck (");
 }
 
 #[test]
 fn a_workload_that_never_succeeds_is_undecided_after_a_merge() {
+    // With an epilogue, the check at the end would fail these runs.
     let file = json!({
+        "epilogue": null,
         "protocol": "raft", "config": {"client_give_up": "1ms", "client_retry": "1ms"},
         "duration": "2s", "workload": {"every": "200ms", "keys": ["x"], "mix": {"write": 1}},
     });
     let folder = Folder::new("idle");
     folder.file("f.json", &file.to_string());
-    assert_result(&folder, "test f.json", 3, "20 runs with unserved clients (unavailable, writes)");
+    assert_result(&folder, "test f.json", 3, "100 runs with unserved clients (unavailable)");
     assert_eq!(merged_shards(&folder).code, 3);
 }
 
@@ -245,22 +247,22 @@ fn harm_to_clients_is_in_the_result() {
     for (name, code, part) in [
         ("setting-after-limit.json", 1, "caused by the `stops_when_lost` setting"),
         ("paused-holder.json", 0, "an accepted violation"),
-        ("crash-after-recovery.json", 0, "unserved clients"),
+        ("crash-after-recovery.json", 0, "ended stuck (without n1, n2"),
         ("dead-shard.json", 0, "unserved clients"),
         ("long-outage.json", 0, "unavailable"),
-        ("dead-lock-server.json", 0, "an unchecked recovery (redis is still down)"),
+        ("dead-lock-server.json", 0, "ended stuck (redis is still down)"),
         ("loss-in-own-seed.json", 0, "1 run with an accepted violation"),
         ("read-by-administrator.json", 0, "a stale read"),
         ("watch-by-administrator.json", 0, "a stale read"),
-        ("command-after-recovery.json", 0, "unserved clients (writes"),
-        ("optional-crash-after-recovery.json", 0, "unserved clients"),
+        ("command-after-recovery.json", 0, "ended stuck (earlier faults or commands"),
+        ("optional-crash-after-recovery.json", 0, "ended stuck (without n1, n2, n3"),
         ("two-outages.json", 0, "unserved clients (unavailable)"),
         ("outage-of-short-workload.json", 0, "unserved clients (unavailable)"),
         ("late-success.json", 0, "unserved clients (unavailable)"),
-        ("aborted-cas.json", 0, "unserved clients (writes)"),
-        ("aborted-cas-among-writes.json", 0, "unserved clients"),
-        ("slow-timeouts.json", 0, "unserved clients"),
-        ("dead-lock-server-with-holds.json", 0, "an unchecked recovery (redis is still down)"),
+        ("aborted-cas.json", 0, "ended stuck (p2 is still down"),
+        ("aborted-cas-among-writes.json", 0, "ended stuck (p2 is still down"),
+        ("slow-timeouts.json", 0, "ended stuck (three of three servers"),
+        ("dead-lock-server-with-holds.json", 0, "ended stuck (redis is still down)"),
         ("wiped-disks.json", 0, "an unchecked expectation (durability"),
     ] {
         let folder = Folder::new("harm");

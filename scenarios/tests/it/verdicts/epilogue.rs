@@ -1,4 +1,4 @@
-//! A script in the short form ends with an epilogue, which checks that the system recovers.
+//! A script ends with an epilogue, which checks that the system recovers.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
@@ -32,10 +32,10 @@ fn status_of(run: &scenarios::Run, invariant: &str) -> Status {
     run.outcome.invariants.iter().find(|result| result.name == invariant).unwrap().status()
 }
 
-/// Why the recovery of a run was not checked, if it has that remark.
-fn why_unchecked(run: &scenarios::Run) -> Option<&str> {
+/// Why a run has ended stuck, if it has that remark.
+fn why_stuck(run: &scenarios::Run) -> Option<&str> {
     let mut findings = run.findings.iter();
-    findings.find(|it| it.subject == Subject::UncheckedRecovery).map(|it| it.name.as_str())
+    findings.find(|it| it.subject == Subject::EndedStuck).map(|it| it.name.as_str())
 }
 
 fn script(protocol: &str, fault: &Value) -> Value {
@@ -75,6 +75,7 @@ fn the_epilogue_changes_nothing_but_the_liveness_verdicts() {
 
         let mut outcome = with.outcome;
         outcome.invariants.clone_from(&without.outcome.invariants);
+        outcome.end = None;
         assert_eq!(outcome, without.outcome, "{protocol}");
     }
 }
@@ -93,13 +94,13 @@ fn systems_are_judged_while_one_server_is_lost() {
             let run = run_file(&script(protocol, &json!({ fault: server })), 1, Recording::Nothing);
 
             assert_eq!(status_of(&run, property), Status::Held, "{protocol} {fault}");
-            assert_eq!(why_unchecked(&run), None, "{protocol} {fault}");
+            assert_eq!(why_stuck(&run), None, "{protocol} {fault}");
         }
     }
 }
 
 #[test]
-fn an_unchecked_recovery_names_the_fault_that_remains() {
+fn a_run_that_ends_stuck_names_the_lost_servers() {
     for (protocol, fault, reason) in [
         ("raft", json!({ "crash": ["n1", "n2"] }), "two of three servers are still down"),
         ("zab", json!({ "pause": ["n1", "n2"] }), "two of three servers are still paused"),
@@ -112,7 +113,7 @@ fn an_unchecked_recovery_names_the_fault_that_remains() {
             let run = run_file(&script(protocol, &fault), seed, Recording::Nothing);
 
             assert_eq!(run.unmet(), [""; 0], "{protocol}");
-            assert_eq!(why_unchecked(&run), Some(reason), "{protocol} {seed}");
+            assert_eq!(why_stuck(&run), Some(reason), "{protocol} {seed}");
         }
     }
 }
@@ -123,48 +124,34 @@ fn the_last_line_tells_a_sound_script_from_one_that_cannot_recover() {
     assert_eq!((code, out.lines().last()), (0, Some("1 passed, 0 failed")));
 
     let (code, out, _) = folder_with("two-crashes.json").texts("test two-crashes.json --no-files");
-    let remark = "20 runs with an unchecked recovery (two of three servers are still down)";
+    let remark = "100 runs that ended stuck (two of three servers are still down)";
     assert!(code == 0 && out.contains(remark), "{out}");
 }
 
 #[test]
-fn a_client_that_cannot_leave_a_lost_server_is_not_blamed() {
-    for (protocol, client, config) in [
-        ("zab", json!({ "contact": "n2", "keeps_contact": true }), json!({})),
-        ("kafka", json!({ "contact": "n2", "keeps_contact": true }), json!({})),
-        ("elasticsearch", json!({ "contact": "n2" }), json!({ "client_retry": "10s" })),
-    ] {
+fn a_client_that_is_pinned_to_a_lost_server_is_ignored() {
+    for protocol in ["zab", "kafka"] {
         let mut file = script(protocol, &json!({ "crash": "n2" }));
-        file["config"] = config;
         let scenario = shipped().parse("f.json", &file.to_string()).unwrap();
         file["nodes"] = scenario.value()["nodes"].clone();
-        file["nodes"][0]["role"]["client"] = client;
+        file["nodes"][0]["role"]["client"] = json!({ "contact": "n2", "keeps_contact": true });
 
         let run = run_file(&file, 0, Recording::Nothing);
         assert_eq!(run.unmet(), [""; 0], "{protocol}");
-
-        let reason = if protocol == "elasticsearch" {
-            "n2, which can't reply to it"
-        } else {
-            "n2, which is out of service"
-        };
-        assert!(why_unchecked(&run).unwrap().contains(reason), "{protocol}");
     }
 }
 
 #[test]
-fn a_server_that_nobody_hears_only_excuses_a_client_that_cannot_leave_it() {
-    let mut file = script("quorum-primary", &json!({ "cut": { "from": "n1" } }));
-    let reasons = |file: &Value| -> Vec<String> {
-        let runs = (0..20).map(|seed| run_file(file, seed, Recording::Nothing));
-        runs.inspect(|run| assert_eq!(run.unmet(), [""; 0]))
-            .filter_map(|run| why_unchecked(&run).map(str::to_owned))
-            .collect()
+fn clients_that_never_try_another_server_are_blamed_on_their_settings() {
+    let mut file = script("quorum-primary", &json!({ "crash": "n1" }));
+    let causes = |file: &Value| -> Vec<String> {
+        let findings = (0..20).flat_map(|seed| run_file(file, seed, Recording::Nothing).findings);
+        findings.filter(|it| it.weight == Weight::Fails).map(|it| it.setting.unwrap()).collect()
     };
-    assert_eq!(reasons(&file), [""; 0]);
+    assert_eq!(causes(&file), [""; 0]);
 
     file["config"] = json!({ "client_retry": "500ms", "client_give_up": "500ms" });
-    assert!(reasons(&file).iter().any(|why| why.contains("never leaves n1")));
+    assert!(causes(&file).iter().any(|why| why.contains("`client_")), "{:?}", causes(&file));
 }
 
 #[test]
@@ -174,7 +161,7 @@ fn a_crashed_client_of_redis_cluster_is_not_taken_for_a_master() {
 }
 
 #[test]
-fn a_known_limit_in_the_epilogue_is_counted_unless_the_property_must_hold() {
+fn a_known_limit_in_the_epilogue_fails_unless_the_file_accepts_it() {
     let mut file = json!({
         "protocol": "2pc", "duration": "1100ms",
         "steps": [
@@ -187,10 +174,10 @@ fn a_known_limit_in_the_epilogue_is_counted_unless_the_property_must_hold() {
         let mut findings = run.findings.iter();
         findings.find(|it| it.subject == Subject::Violation).map(|it| it.weight)
     };
-    assert_eq!(weight(&file), Some(Weight::Counted));
-
-    file["expect"] = json!({ "holds": ["non-blocking"] });
     assert_eq!(weight(&file), Some(Weight::Fails));
+
+    file["expect"] = json!({ "exemptions": ["non-blocking"] });
+    assert_eq!(weight(&file), Some(Weight::Counted));
 }
 
 #[test]
@@ -275,7 +262,7 @@ fn sampled_correct_protocols_recover_from_generated_scripts() {
             let held = |run: &scenarios::Run| {
                 run.outcome.invariants.iter().filter(|it| it.status() == Status::Held).count()
             };
-            if is_healed && (why_unchecked(&with).is_some() || held(&with) <= held(&without)) {
+            if is_healed && (why_stuck(&with).is_some() || held(&with) <= held(&without)) {
                 unjudged.push(format!("{file} {seed}"));
             }
         }

@@ -1,4 +1,4 @@
-//! No command drops a field of `expect` silently: it fails, or names the field as not checked.
+//! No command drops a field of `expect` silently: a false one fails.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up must fail")]
 
@@ -79,9 +79,6 @@ fn result(file: &Value, command: &str) -> (i32, String) {
     (code, out + &notes)
 }
 
-/// The field that only a test checks, in runs of its own. It says nothing about any other run.
-const OF_TESTS: &str = "survives";
-
 const TESTS: [&str; 5] = ["run", "test", "test +merge", "test --search wide", "test --randomize"];
 
 #[test]
@@ -93,7 +90,7 @@ fn a_test_fails_whenever_a_single_run_does() {
             let (code, text) = result(&file, command);
             assert_eq!(code, 0, "{command}: {text}");
         }
-        for field in fields().into_iter().filter(|field| field != OF_TESTS || command != "run") {
+        for field in fields() {
             for file in [with_false(&field), with_random_faults(with_false(&field))] {
                 let (code, text) = result(&file, command);
                 assert_eq!(code, 1, "{command}, {field}: {text}");
@@ -117,7 +114,7 @@ fn a_test_in_rust_fails_for_each_false_field() {
 }
 
 #[test]
-fn a_search_fails_or_names_what_it_has_not_checked() {
+fn a_search_fails_for_each_false_field() {
     let of_scripts = ["sweep --seeds 12", "sweep --seeds 12 +merge", "explore"];
     let of_random_faults = [
         "sweep --seeds 12 --search plain",
@@ -127,23 +124,19 @@ fn a_search_fails_or_names_what_it_has_not_checked() {
         "sweep --seeds 12 --randomize +merge",
         "run --search wide",
     ];
-    for field in fields().into_iter().filter(|field| field != OF_TESTS) {
+    for field in fields() {
         let scripts = of_scripts.map(|command| (command, with_false(&field)));
         let random =
             of_random_faults.map(|command| (command, with_random_faults(with_false(&field))));
         for (command, file) in scripts.into_iter().chain(random) {
             let (code, text) = result(&file, command);
-            let is_unchecked =
-                text.contains("not checked") && text.contains(&format!("`expect.{field}`"));
-            // A missed fact or violation is counted under its own name.
-            let entry = file["expect"][&field][0].as_str();
-            let missed = entry.map_or_else(|| format!("expect.{field}"), str::to_owned);
-            let is_missed = text.contains(&format!("a missed expectation ({missed})"));
-            let names_field = is_unchecked || is_missed;
-            // A seed that draws its own faults accepts known limits, and says so.
-            let names_limit = file["expect"]["exemptions"] == false && text.contains("known limit");
+
+            // `--randomize` accepts known limits, and says so.
+            let accepts_limit = command.contains("--randomize")
+                && file["expect"]["exemptions"] == false
+                && text.contains("known limit");
             assert!(
-                code == 1 || (code == 0 && (names_field || names_limit)),
+                code == 1 || (code == 0 && accepts_limit),
                 "{command}, {field}: {code}: {text}"
             );
         }

@@ -143,7 +143,7 @@ fn a_remark_names_a_seed_that_shows_it_and_can_be_explained() {
         "unserved",
         "missed expectation",
         "unchecked expectation",
-        "unchecked recovery",
+        "ended stuck",
         "refused command",
     ] {
         assert!(folder.command("explain").arg(words).output().unwrap().status.success(), "{words}");

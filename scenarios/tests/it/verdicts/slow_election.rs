@@ -57,7 +57,7 @@ fn an_epilogue_says_that_the_election_has_outlasted_it() {
         json!([{"at": "139s", "client": "c1", "operation": {"read": {"key": "app"}}}]);
     scenario["epilogue"] = json!({"duration": "90s"});
 
-    assert_result(&folder(&scenario.to_string()), "s.json", 0, "an unchecked recovery");
+    assert_result(&folder(&scenario.to_string()), "s.json", 0, "ended stuck");
 }
 
 #[test]

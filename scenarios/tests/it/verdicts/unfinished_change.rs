@@ -58,7 +58,7 @@ fn a_missed_configuration_hides_no_bug_if_a_server_can_be_elected() {
     assert_result(&folder, "test s.json --seeds 20", 0, "1 passed");
 
     let with_bug = "sweep s.json --seeds 20 --mutant candidate-gives-up";
-    assert_result(&folder, with_bug, 1, "`election-liveness` was violated in 20 of 20 seeds");
+    assert_result(&folder, with_bug, 1, "`election-liveness` was violated in 100 of 100 seeds");
 }
 
 /// n3 has a majority in its own configuration, but it needs the vote of n2, whose log is longer.

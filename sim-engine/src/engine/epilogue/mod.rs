@@ -1,8 +1,8 @@
 //! The epilogue: after its last step, a script goes on to show whether the system recovers.
 //!
-//! The epilogue is a recovery that repairs nothing, so its core consists of the nodes that the
-//! script has left without a fault. Only the verdicts of liveness properties come from it. The rest
-//! of the outcome is settled before it begins, and so is the trace, unless a caller asks for more.
+//! The epilogue is a recovery of all nodes except the servers that the script has lost. Only the
+//! verdicts of liveness properties and the `RunEnd` come from it. The rest of the outcome is settled
+//! before it begins, and so is the trace, unless a caller asks for more.
 
 mod survivors;
 mod verdicts;
@@ -11,11 +11,11 @@ use std::ops::Range;
 
 use super::Simulation;
 use super::overtime::write_new_values;
-use crate::protocol::invariants::{Nodes, Window};
+use crate::id::EventId;
 use crate::protocol::node::{Epilogue, EpilogueNotes, Node};
+use crate::scenario::faults::{Cut, Fault, Recover};
 use crate::time::Instant;
-use crate::trace::{Outcome, Stopped, Trace};
-use survivors::{Condition, Survivors};
+use crate::trace::{Outcome, RunEnd, Stopped, Trace};
 
 impl<N: Node> Simulation<N> {
     /// Returns `false` if a limit or the panic of a node has cut the run short.
@@ -43,16 +43,15 @@ impl<N: Node> Simulation<N> {
 
         let period = start..self.now;
         let mut notes =
-            EpilogueNotes { period, events: self.events, why_unchecked: None, history: None };
+            EpilogueNotes { period: period.clone(), events: self.events, history: None };
         let (outcome, mut trace) = if let Some((mut outcome, trace)) = script {
-            let ending = verdicts::Ending {
-                results: self.invariants.results(),
-                properties: &properties,
+            verdicts::add(&mut outcome, self.invariants.results(), &properties);
+            outcome.end = Some(RunEnd {
+                period,
+                lost: self.plan.lost.take().unwrap_or_default(),
+                history: Some(std::mem::take(&mut self.history)),
                 is_cut_short: !self.has_reached_end() && !self.has_failed_assertion(),
-                history: &self.history,
-                start,
-            };
-            notes.why_unchecked = ending.add_to(&mut outcome);
+            });
             (outcome, trace)
         } else {
             notes.history = Some(self.history.clone());
@@ -92,30 +91,21 @@ impl<N: Node> Simulation<N> {
             self.plan_operation(operation);
         }
 
-        let Survivors { core, lost } = Survivors::find(&self.conditions(), &self.network);
+        let lost = self.lost_servers();
+        let core: Vec<_> = self.node_list.ids().filter(|id| !lost.contains(id)).collect();
+        let cause = EventId(self.last_id);
+
+        // A client may be on the side of a lost server, which must not go on answering it.
+        let mut cut_off = lost.clone();
+        cut_off.retain(|id| self.is_running(*id));
+        if !cut_off.is_empty() {
+            let cut = Fault::Cut(Cut { from: Some(cut_off), to: Some(core.clone()), both: true });
+            cut.apply(&mut self.network);
+            self.add_network_fault(cut, cause);
+        }
+
         self.plan.lost = Some(lost);
         self.invariants.begin_epilogue(&properties);
-        self.start_recovery_window(Window { since: self.now, until: self.end, core });
-    }
-
-    /// The condition of each node, in the order of ids.
-    fn conditions(&self) -> Vec<Condition> {
-        let mut conditions = Vec::new();
-        for (id, node) in self.node_list.iter() {
-            let host = &self.hosts[id.index()];
-            let faults = host.fault_state.as_ref();
-            let is_paused = faults.is_some_and(|faults| faults.is_paused());
-
-            conditions.push(if node.is_client && !is_paused {
-                Condition::Client
-            } else if !host.is_up() || is_paused {
-                Condition::Stopped
-            } else if self.hosts.is_well(id) {
-                Condition::Well
-            } else {
-                Condition::Impaired
-            });
-        }
-        conditions
+        self.recover(&Recover { nodes: core, within: Some(length) }, cause);
     }
 }

@@ -1,50 +1,60 @@
-//! Sorts the nodes at the end of a script into those that must recover and those that are lost.
+//! Finds the servers that a run has left down, paused or cut off.
 
+use crate::engine::Simulation;
 use crate::id::NodeId;
 use crate::protocol::invariants::Links;
+use crate::protocol::node::Node;
 
-/// The state in which a script has left a node, apart from its links.
+/// The state of a node, apart from its links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Condition {
-    /// A client that isn't paused. It belongs to the core, even if it is down.
+enum Condition {
     Client,
-    /// A server without a fault.
-    Well,
-    /// A server that runs with a faulty disk, clock or processor.
-    Impaired,
-    /// A server that is down, or any node that is paused.
+    Running,
+    /// A server that is down or paused.
     Stopped,
 }
 
-/// The nodes of an epilogue. A server that is only impaired or partly connected is in neither list.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) struct Survivors {
-    /// The clients, and the servers without a fault that can all reach each other.
-    pub(super) core: Vec<NodeId>,
-    /// The servers that can't exchange any message with the core.
-    pub(super) lost: Vec<NodeId>,
+impl<N: Node> Simulation<N> {
+    /// The servers that are lost, in the order of ids.
+    pub(in crate::engine) fn lost_servers(&self) -> Vec<NodeId> {
+        let mut conditions = Vec::new();
+        for (id, node) in self.node_list.iter() {
+            conditions.push(if node.is_client {
+                Condition::Client
+            } else if self.is_running(id) {
+                Condition::Running
+            } else {
+                Condition::Stopped
+            });
+        }
+        lost(&conditions, &self.network)
+    }
+
+    /// Returns `true` if a node is neither down nor paused.
+    pub(super) fn is_running(&self, id: NodeId) -> bool {
+        let host = &self.hosts[id.index()];
+        host.is_up() && !host.fault_state.as_ref().is_some_and(|faults| faults.is_paused())
+    }
 }
 
-impl Survivors {
-    /// Finds the survivors among nodes with these conditions, which are in the order of ids.
-    pub(super) fn find(conditions: &[Condition], links: &dyn Links) -> Self {
-        let ids = (0..).map(NodeId::new).take(conditions.len());
-        let with = |wanted| ids.clone().filter(move |id| conditions[id.index()] == wanted);
-        let clients: Vec<NodeId> = with(Condition::Client).collect();
+/// The servers that are stopped, or that can't exchange any message with the largest side.
+fn lost(conditions: &[Condition], links: &dyn Links) -> Vec<NodeId> {
+    let ids = (0..).map(NodeId::new).take(conditions.len());
+    let with = |wanted| ids.clone().filter(move |id| conditions[id.index()] == wanted);
+    let clients: Vec<NodeId> = with(Condition::Client).collect();
 
-        // In a partition, the largest side remains. Of equal sides, it's the one with more clients.
-        let mut servers: Vec<NodeId> = with(Condition::Well).collect();
-        while let Some(worst) = least_connected(&servers, &clients, links) {
-            servers.retain(|server| *server != worst);
-        }
-
-        let (core, mut lost): (Vec<_>, Vec<_>) =
-            ids.partition(|id| servers.contains(id) || clients.contains(id));
-        lost.retain(|id| {
-            conditions[id.index()] == Condition::Stopped || is_cut_off(*id, &core, links)
-        });
-        Self { core, lost }
+    // In a partition, the largest side remains. Of equal sides, it's the one with more clients.
+    let mut side: Vec<NodeId> = with(Condition::Running).collect();
+    while let Some(worst) = least_connected(&side, &clients, links) {
+        side.retain(|server| *server != worst);
     }
+
+    let is_lost = |id: &NodeId| match conditions[id.index()] {
+        Condition::Client => false,
+        Condition::Running => !side.contains(id) && is_cut_off(*id, &side, links),
+        Condition::Stopped => true,
+    };
+    ids.clone().filter(is_lost).collect()
 }
 
 /// The server with the most broken links. `None` if the servers can all reach each other.

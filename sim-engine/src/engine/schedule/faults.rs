@@ -152,7 +152,7 @@ impl<N: Node> Simulation<N> {
     }
 
     /// Adds a fault to those that define the state of the network.
-    pub(super) fn add_network_fault(&mut self, fault: Fault, cause: EventId) {
+    pub(in crate::engine) fn add_network_fault(&mut self, fault: Fault, cause: EventId) {
         let view = fault.view();
         let began = if view.is_some() { self.next_id() } else { cause };
         if let Some(view) = &view {

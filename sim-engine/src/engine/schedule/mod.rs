@@ -29,6 +29,7 @@ use crate::scenario::faults::Fault;
 use crate::scenario::{
     Action, Direct, PlannedOperation, Release, Selector, Step, TimerLimit, Trigger,
 };
+use crate::time::Instant;
 use crate::trace::EventKind;
 use captions::TriggerDetails;
 use conditions::WaitingSteps;
@@ -58,6 +59,8 @@ pub(super) struct Plan<A> {
     late: LateMessages,
     /// The recovery window, if faults have ended.
     pub(super) recovery: Option<Window>,
+    /// The start of the latest such window.
+    pub(super) recovered_at: Option<Instant>,
     /// True if the window lasts only for the invariants that have extended it.
     is_extended: bool,
     /// The servers that the script has left behind. `None` until the epilogue begins.
@@ -81,6 +84,7 @@ impl<A> Plan<A> {
             lasting: Lasting::default(),
             late: LateMessages::default(),
             recovery: None,
+            recovered_at: None,
             is_extended: false,
             lost: None,
             timer_limits: Vec::new(),

@@ -35,7 +35,7 @@ impl dyn Untyped + '_ {
 
 impl<N: Node> Simulation<N> {
     /// Ends all faults of the core nodes. Returns how many changes it made.
-    pub(super) fn recover(&mut self, fault: &Recover<NodeId>, cause: EventId) -> u64 {
+    pub(in crate::engine) fn recover(&mut self, fault: &Recover<NodeId>, cause: EventId) -> u64 {
         let core = self.untyped().with_clients(&fault.nodes);
         let mut changed = if core.len() == self.node_list.len() {
             let ended = self.end_network_faults(cause, &|_, _| true);
@@ -97,8 +97,9 @@ impl<N: Node> Simulation<N> {
         ended
     }
 
-    pub(in crate::engine) fn start_recovery_window(&mut self, window: Window) {
+    fn start_recovery_window(&mut self, window: Window) {
         let until = window.until;
+        self.plan.recovered_at = Some(window.since);
         self.plan.recovery = Some(window);
         self.plan.is_extended = false;
         self.invariants.overtime.begin_recovery();

@@ -307,6 +307,7 @@ impl<P: Projection> Invariant<P::Host> for PerEmbedded<P> {
             let projected = ProjectedNodes { hosts: end.nodes, projection: &check.projection };
             let found = check.invariant.at_end(&End {
                 at: end.at,
+                links: end.links,
                 history: &history,
                 nodes: &projected,
                 node_list: &check.node_list,

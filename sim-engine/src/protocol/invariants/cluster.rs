@@ -34,6 +34,9 @@ pub(crate) trait Links: Debug {
     /// Returns `true` if the link has no fault in this direction.
     fn is_as_usual(&self, from: NodeId, to: NodeId) -> bool;
 
+    /// Returns `true` if a fault has changed the delay in this direction.
+    fn is_delayed(&self, from: NodeId, to: NodeId) -> bool;
+
     /// Returns `true` if no message arrives in this direction.
     fn is_severed(&self, from: NodeId, to: NodeId) -> bool;
 }

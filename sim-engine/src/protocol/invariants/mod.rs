@@ -252,9 +252,16 @@ pub struct End<'a, N: Node> {
     pub(crate) nodes: &'a dyn Nodes<N>,
     pub(crate) node_list: &'a NodeList<N::Role>,
     pub(crate) config: &'a N::Config,
+    pub(crate) links: &'a dyn Links,
 }
 
 impl<'a, N: Node> End<'a, N> {
+    /// Returns `true` if two nodes can exchange messages, but a fault delays them.
+    pub fn is_only_delayed(&self, one: NodeId, two: NodeId) -> bool {
+        let is_severed = self.links.is_severed(one, two) || self.links.is_severed(two, one);
+        !is_severed && (self.links.is_delayed(one, two) || self.links.is_delayed(two, one))
+    }
+
     /// Returns the memory of a node; `None` if it is down.
     pub fn memory(&self, id: NodeId) -> Option<&'a N> {
         self.nodes.memory(id)

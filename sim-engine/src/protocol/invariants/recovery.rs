@@ -154,8 +154,8 @@ impl<'a, N: Node> Recovery<'a, N> {
     /// Returns the same state as if the run ended here.
     #[doc(hidden)]
     pub fn as_end(&self) -> End<'a, N> {
-        let Self { at, history, nodes, node_list, config, .. } = *self;
-        End { at, history, nodes, node_list, config }
+        let Self { at, history, nodes, node_list, config, links, .. } = *self;
+        End { at, history, nodes, node_list, config, links }
     }
 
     /// Returns the memory of a node; `None` while it is down.
@@ -236,7 +236,7 @@ impl<'a, N: Node> Recovery<'a, N> {
         self.lost.is_some_and(|lost| lost.contains(&id))
     }
 
-    /// Returns `true` if the recovery is the epilogue of a script, in which no fault ever ends.
+    /// Returns `true` if the recovery is the epilogue of a script, whose lost servers never return.
     pub const fn is_epilogue(&self) -> bool {
         self.lost.is_some()
     }

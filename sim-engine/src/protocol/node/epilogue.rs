@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::history::{History, PlannedOperation};
 use crate::time::{Duration, Instant};
 
-/// A recovery that follows the end of a run and repairs nothing.
+/// A recovery that follows the end of a run and ends all faults except the loss of servers.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Epilogue {
@@ -34,8 +34,6 @@ pub struct EpilogueNotes {
     pub period: Range<Instant>,
     /// The number of events of the whole run, including those of the epilogue.
     pub events: u64,
-    /// Why the run doesn't show whether the system recovers. `None` if it does.
-    pub why_unchecked: Option<String>,
     /// The operations of the whole run. Only a trace that covers the epilogue has them.
     pub history: Option<History>,
 }

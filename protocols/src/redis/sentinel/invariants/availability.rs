@@ -13,6 +13,7 @@ use crate::redis::RedisNode;
 use crate::redis::admin::Admin;
 use crate::redis::config::RedisConfig;
 use crate::redis::events::{FAILOVERS, OPINIONS, SentinelEvent};
+use crate::redis::evidence::server;
 use crate::redis::facts::Fact;
 use crate::redis::message::{ALL_HELLOS, PING_REPLIES, TRANSACTIONS, VOTE_REQUESTS, VOTES};
 use crate::redis::sentinel::evidence::pongs::Pongs;
@@ -57,7 +58,7 @@ impl FailedMasterReplaced {
     /// a failover takes.
     fn is_waiting(&self, end: &End<'_, RedisNode>, sentinel: &Sentinel) -> bool {
         let is_replaced = sentinel.failover().phase >= Phase::ReconfSlaves;
-        if is_replaced {
+        if is_replaced || has_only_late_replies(end, sentinel) {
             return false;
         }
 
@@ -167,6 +168,16 @@ impl Invariant<RedisNode> for FailedMasterReplaced {
     fn exercised(&self) -> u64 {
         self.exercised
     }
+}
+
+/// Returns `true` if the master of a Sentinel works, and only a delay of the network hides that.
+fn has_only_late_replies(end: &End<'_, RedisNode>, sentinel: &Sentinel) -> bool {
+    let master = sentinel.master();
+    let is_master = server(end.memory(master.node)).is_some_and(|it| it.master().is_none());
+    let is_working = is_master && !end.machine(master.node).is_paused();
+    let has_moved = master.link.address != end.node_list().address(master.node);
+
+    is_working && !has_moved && end.is_only_delayed(sentinel.id, master.node)
 }
 
 /// Returns the running Sentinels that have the latest configuration. The others may still be

@@ -1,5 +1,7 @@
 //! The nodes and settings with which a protocol works if a file states none.
 
+use std::collections::BTreeMap;
+
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use sim_engine::{Duration, Selector};
@@ -29,6 +31,11 @@ pub(crate) struct Deployment {
     protocol: Option<String>,
     /// Settings by their paths.
     config: Map<String, Value>,
+    /// The timeouts in `config` that are shorter than those of the real system.
+    pub(super) shortened: Vec<String>,
+    /// For each role, the loss that the system is meant to survive. A product has that of its
+    /// protocol, unless it lists its own.
+    pub(super) survives: Option<BTreeMap<String, Tolerance>>,
     nodes: Vec<Group>,
     /// The role whose nodes `"nodes": 5` counts.
     counted: String,
@@ -48,6 +55,30 @@ pub(crate) struct Deployment {
     admin: Value,
     /// The settings of a client that uses a certain server, for hints; null if there are none.
     pub(crate) pinned_client: Value,
+}
+
+/// How many nodes of one role a system is meant to do without.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Tolerance {
+    Minority,
+    OneOfThree,
+    OneOfSix,
+    AllButOne,
+    All,
+}
+
+impl Tolerance {
+    /// The most nodes that may be lost of so many.
+    pub(crate) fn of(self, count: usize) -> usize {
+        match self {
+            Self::Minority => count.saturating_sub(1) / 2,
+            Self::OneOfThree => usize::from(count >= 3),
+            Self::OneOfSix => usize::from(count >= 6),
+            Self::AllButOne => count.saturating_sub(1),
+            Self::All => count,
+        }
+    }
 }
 
 /// The end of the start of a system.
@@ -90,6 +121,8 @@ impl Default for Deployment {
             synonyms: Vec::new(),
             protocol: None,
             config: Map::new(),
+            shortened: Vec::new(),
+            survives: None,
             nodes: vec![group("client", "c", 1), group("server", "n", 3)],
             counted: "server".to_owned(),
             size_setting: None,
@@ -133,6 +166,16 @@ impl Deployments {
         };
         found.unwrap_or(&self.usual)
     }
+}
+
+/// True if some `expect` of a file limits a time, which short timeouts would make too easy to meet.
+fn limits_a_time(file: &Value) -> bool {
+    let entries = |field: &str| file[field].as_array().into_iter().flatten();
+    let owners = entries("systems").chain(entries("variants")).chain([file]);
+    let bounds = owners.filter_map(|owner| owner["expect"]["measurements"].as_object()).flatten();
+
+    // Times are texts such as "3s", whereas counts are numbers.
+    bounds.flat_map(|(_, bound)| [bound, &bound["min"], &bound["max"]]).any(Value::is_string)
 }
 
 /// Gives each system its nodes, if the file has none or only their number.
@@ -252,18 +295,17 @@ impl Deployment {
         })
     }
 
-    /// The value that it gives to a setting, if that differs from the protocol's default.
-    pub(super) fn setting(&self, name: &str) -> Option<&Value> {
-        self.config.get(name)
-    }
-
     /// Adds the settings that the file lacks. In the long form, only a product has any.
     pub(super) fn assume_settings(&self, document: &mut Document, system: usize) {
         if !document.is_short && self.protocol.is_none() {
             return;
         }
         let config = Path::root().key("systems").index(system).key("config");
+        let is_timed = document.has_real_timeouts || limits_a_time(&document.value);
         for (setting, value) in &self.config {
+            if is_timed && self.shortened.contains(setting) {
+                continue;
+            }
             let path = split(setting).iter().fold(config.clone(), |path, part| path.key(part));
             document.assume_if_missing(&path, value.clone());
         }

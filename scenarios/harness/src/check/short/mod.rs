@@ -5,7 +5,8 @@
 //! document records both, so that messages point into the text as it was typed.
 //!
 //! The pass runs again after each `--set`. It first withdraws its assumptions, so that they follow
-//! the change: a later step makes the run longer. A file in the long form stays as it is.
+//! the change: a later step makes the run longer.
+//! A file in the long form only gains its epilogue.
 //!
 //! Read `shorthands` first, then `deployment` and `times`.
 
@@ -24,7 +25,7 @@ use super::spellings::{OutOfRange, Repeated, respell};
 use crate::document::{Complaint, Document, Path, Problem, nearest};
 use crate::file::{FORMAT, SYSTEMS_MAX};
 use crate::run::registry::Registry;
-use deployment::Deployment;
+use deployment::{Deployment, Tolerance};
 
 /// Expands a document, and converts the options of real systems in it.
 pub(super) fn expand(
@@ -273,11 +274,45 @@ impl Scenario {
         times::usual_workload(deployment, self.settling_time(system)).map(Value::Object)
     }
 
-    /// True if a setting has the value with which its system is usually deployed.
-    pub(crate) fn has_usual_setting(&self, system: usize, setting: &str) -> bool {
-        let path = Path::root().key("systems").index(system).key("config").key(setting);
-        let deployment = deployment_of(&self.registry, &self.document, system);
-        self.document.stated(&path).is_none_or(|value| deployment.setting(setting) == Some(value))
+    /// How many nodes with this role a system is meant to do without. `None` if it needs them all.
+    pub(crate) fn tolerance(&self, system: usize, role: &str) -> Option<Tolerance> {
+        let own = deployment_of(&self.registry, &self.document, system);
+        let of_protocol = self.registry.deployments.find(&self.file.systems[system].protocol, true);
+        own.survives.as_ref().or(of_protocol.survives.as_ref())?.get(role).copied()
+    }
+
+    /// The same scenario, whose runs end at `duration`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_epilogue(mut self) -> Self {
+        self.document.remove("epilogue");
+        self.file.epilogue = None;
+        self
+    }
+
+    /// The same scenario with the real system's timeouts, for whatever the file doesn't set.
+    pub(crate) fn with_real_timeouts(&self) -> Result<Self, Problem> {
+        let mut document = self.document.clone();
+        document.has_real_timeouts = true;
+        expand(&self.registry, &mut document, Repeated::Wins)?;
+        Self::typed(self.registry.clone(), document, self.variant.clone(), self.argument.clone())
+    }
+
+    /// The assumed timeouts that are shorter than those of the real system, as `setting=value`.
+    #[doc(hidden)]
+    pub fn shortened_timeouts(&self) -> Vec<String> {
+        let mut phrases = Vec::new();
+        for system in 0..self.file.systems.len() {
+            let config = Path::root().key("systems").index(system).key("config");
+            for setting in &deployment_of(&self.registry, &self.document, system).shortened {
+                let path = setting.split('.').fold(config.clone(), |path, part| path.key(part));
+                let value = self.document.at(&path).and_then(Value::as_str);
+                if let Some(value) = value.filter(|_| self.document.stated(&path).is_none()) {
+                    phrases.push(format!("{setting}={value}"));
+                }
+            }
+        }
+        phrases
     }
 
     /// The fact that shows that a protocol has started, with what precedes it.

@@ -21,14 +21,24 @@ const COMMANDS: u64 = 8;
 
 /// Fills in the times, and the work that depends on them.
 pub(super) fn assume(registry: &Registry, document: &mut Document, deployments: &[&Deployment]) {
-    let has_duration = document.value.get("duration").is_some();
-    if has_duration && !document.is_short {
+    let is_complete = document.value.get("duration").is_some() && !document.is_short;
+    if is_complete && !needs_epilogue(registry, &document.value) {
         return;
     }
 
     let systems = document.value["systems"].as_array().into_iter().flatten().zip(deployments);
     let times = systems.map(|(system, deployment)| settling_time(registry, system, deployment));
     let settling = times.max().unwrap_or(Duration::secs(1));
+    if !is_complete {
+        assume_run(document, deployments, settling);
+    }
+    if needs_epilogue(registry, &document.value) {
+        assume_epilogue(document, deployments, settling.min(DURATION_MAX));
+    }
+}
+
+/// Fills in the length of the run, its recovery and its workload.
+fn assume_run(document: &mut Document, deployments: &[&Deployment], settling: Duration) {
     let has_chaos = document.value["chaos"].is_object();
     if has_chaos {
         assume_recovery(document, settling);
@@ -39,12 +49,9 @@ pub(super) fn assume(registry: &Registry, document: &mut Document, deployments: 
     if let Some(deployment) = deployments.first() {
         assume_work(document, deployment, settling.min(length(&document.value["duration"])));
     }
-    if needs_epilogue(registry, &document.value) {
-        assume_epilogue(document, deployments, settling.min(DURATION_MAX));
-    }
 }
 
-/// True for a script that would otherwise end without a check of its liveness properties.
+/// True for a scenario that would otherwise end without a checked recovery.
 fn needs_epilogue(registry: &Registry, file: &Value) -> bool {
     let entries = |field: &str| file[field].as_array().into_iter().flatten();
     let has_timed_step = entries("steps").any(|step| !step["do"]["recover"]["within"].is_null());
@@ -52,7 +59,7 @@ fn needs_epilogue(registry: &Registry, file: &Value) -> bool {
     // `node` and `Cluster` choose their own checks for the servers of a user.
     let is_external = entries("systems").any(|system| system["protocol"] == EXTERNAL);
     let is_users_code = is_external || registry.setup.is_some();
-    file["chaos"].is_null() && !has_timed_step && !is_users_code
+    file["chaos"]["within"].is_null() && !has_timed_step && !is_users_code
 }
 
 /// Adds an epilogue of one settling time, in which the clients run their usual workload.

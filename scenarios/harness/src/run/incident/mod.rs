@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 
 use sim_engine::{NodeList, Outcome};
 
+use super::loss::Stuck;
 use super::protocol::Draft;
 use crate::document::{Complaint, Path};
 use crate::file::ExpectFile;
@@ -52,8 +53,7 @@ pub(crate) struct Refusal {
 pub(crate) struct Observations {
     pub(crate) deviations: Vec<Deviation>,
     pub(crate) refusals: Vec<Refusal>,
-    /// Why the epilogue doesn't show whether the system recovers.
-    pub(crate) unchecked_recovery: Option<String>,
+    pub(crate) stuck: Option<Stuck>,
 }
 
 impl Incident {
@@ -85,11 +85,6 @@ impl Incident {
             || self.bounds.iter().any(Bound::needs_observer)
     }
 
-    /// True if the expectation has none of these fields.
-    pub(crate) fn is_empty(&self) -> bool {
-        self.replies.is_empty() && self.states.is_empty() && self.bounds.is_empty()
-    }
-
     /// Compares what the observer has seen with the file.
     pub(crate) fn compare(
         &self,
@@ -98,11 +93,7 @@ impl Incident {
         nodes: &NodeList<()>,
     ) -> Observations {
         let deviations = self.deviations(outcome, observed, nodes);
-        Observations {
-            deviations,
-            refusals: self.refusals(observed, nodes),
-            unchecked_recovery: None,
-        }
+        Observations { deviations, refusals: self.refusals(observed, nodes), stuck: None }
     }
 
     /// The steps whose commands were always refused, unless the file states their replies.

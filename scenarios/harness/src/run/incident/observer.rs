@@ -124,7 +124,7 @@ pub(crate) struct Observer {
     waiting: Vec<Command>,
     spellings: Vec<Spelling>,
     /// [`Protocol::is_refusal`](sim_engine::Protocol::is_refusal).
-    is_refusal: fn(&str, &str) -> bool,
+    is_refusal: fn(&str, &str, &str) -> bool,
     sender: Sender<Observed>,
 }
 
@@ -132,7 +132,7 @@ impl Observer {
     pub(crate) fn new() -> (Self, Receiver<Observed>) {
         let (sender, receiver) = channel();
         let observed = Observed::default();
-        let is_refusal = |_: &str, _: &str| false;
+        let is_refusal = |_: &str, _: &str, _: &str| false;
         (
             Self { observed, waiting: Vec::new(), spellings: Vec::new(), is_refusal, sender },
             receiver,
@@ -142,7 +142,7 @@ impl Observer {
     pub(crate) fn with_commands(
         self,
         spellings: Vec<Spelling>,
-        is_refusal: fn(&str, &str) -> bool,
+        is_refusal: fn(&str, &str, &str) -> bool,
     ) -> Self {
         Self { spellings, is_refusal, ..self }
     }
@@ -157,14 +157,14 @@ impl Observer {
             let is_answered = |sent: &Command| sent.node == node && sent.text == text;
             let sent = self.waiting.iter().position(is_answered).map(|it| self.waiting.remove(it));
             let (typed, steps) = sent.map(|sent| (sent.typed, sent.steps)).unwrap_or_default();
-            let refusal = (self.is_refusal)(fact, &reply).then_some(fact);
+            let refusal = (self.is_refusal)(fact, &text, &reply).then_some(fact);
             let reply = Some(reply);
             self.observed.commands.push(Command { at, node, text, typed, reply, steps, refusal });
         }
 
         // A refusal without a reply is about the latest command.
         if !has_reply
-            && (self.is_refusal)(fact, "")
+            && (self.is_refusal)(fact, "", "")
             && let Some(sent) = self.waiting.iter_mut().rfind(|sent| sent.node == node)
         {
             sent.refusal = Some(fact);

@@ -3,14 +3,11 @@
 use reports::sweep::Expected;
 use sim_engine::{Exemption, Instant, InvariantKind, Limit, Outcome, Strict, ViolationRecord};
 
+use super::unserved::STUCK;
 use crate::document::{Complaint, Path, quoted};
 use crate::file::{ActionFile, Exemptions, ExpectFile};
 use crate::run::names::known;
 use crate::run::protocol::{Built, Draft};
-
-/// The fields that describe the workload and the settings of the file, and no others.
-const OF_OWN_WORKLOAD: [&str; 4] =
-    ["expect.operations", "expect.replies", "expect.nodes", "expect.measurements"];
 
 /// The expected outcome of a run.
 #[derive(Clone, Debug)]
@@ -24,8 +21,8 @@ pub struct Expectation {
     /// True if the file has neither random faults nor a workload.
     pub(in crate::run) is_script: bool,
     pub(in crate::run) has_random_faults: bool,
-    /// True if a step injects a fault.
-    pub(in crate::run) has_own_faults: bool,
+    /// True if a `recover` step has a `within`.
+    pub(in crate::run) has_timed_step: bool,
     /// The names of the liveness properties.
     pub(in crate::run) liveness: Vec<&'static str>,
     /// The commands of administrators, as the file has them.
@@ -33,13 +30,9 @@ pub struct Expectation {
     /// The time after which a violation belongs to the epilogue, if the file has one.
     epilogue_start: Option<Instant>,
     pub(in crate::run) scope: Scope,
-    /// The fields that the file states, but that do not apply to what a seed has drawn.
-    dropped: Vec<&'static str>,
     /// Why the random faults of the file can't occur, if that is so.
     pub(in crate::run) why_no_faults: Option<String>,
     limits: Vec<Limit>,
-    /// The settings of those limits that the file has changed from the system's defaults.
-    changed_settings: Vec<&'static str>,
     /// What the settings give up in each run.
     given_up: Vec<Exemption>,
     /// The part of it that the seed has drawn.
@@ -51,10 +44,8 @@ pub struct Expectation {
 pub(in crate::run) enum Scope {
     /// It has the settings, the workload and the kinds of faults of the file.
     File,
-    /// `explore` adds a few faults. They can prevent what must happen, but excuse no violation.
-    Explored,
-    /// It draws its own operations, and can add other kinds of faults and commands.
-    Wide { adds_faults: bool },
+    /// A search adds faults. They can prevent what must happen, but excuse no violation.
+    MoreFaults,
     /// It also draws the settings.
     Random,
     /// It draws them within these conditions, which avoid the known limits.
@@ -65,17 +56,6 @@ impl Scope {
     pub(in crate::run) const fn draws_settings(self) -> bool {
         matches!(self, Self::Random | Self::Strict(_))
     }
-}
-
-/// What the proven cause of a violation is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Cause {
-    /// The design of the system.
-    KnownLimit,
-    /// A weak setting that is the system's default.
-    DefaultSetting,
-    /// A weak setting that the file has chosen.
-    ChangedSetting,
 }
 
 /// The position of an engine step in the file.
@@ -118,14 +98,17 @@ impl Expectation {
         let entry = draft.entry;
         let infos = built.invariants.unwrap_or(entry.invariants);
         let liveness = infos.iter().filter(|info| info.kind == InvariantKind::Liveness);
-        let invariants: Vec<&'static str> = infos.iter().map(|info| info.name).collect();
+        let mut invariants: Vec<&'static str> = infos.iter().map(|info| info.name).collect();
+
+        // The check at the end of a run reports this violation for any protocol.
+        if !invariants.contains(&STUCK) {
+            invariants.push(STUCK);
+        }
         check_names(expect, path, &invariants, entry.facts)?;
 
         let file = draft.file;
         let mut commands = Vec::new();
-        let mut has_own_faults = false;
         for step in &file.steps {
-            has_own_faults |= matches!(step.action, ActionFile::Fault(_));
             if let ActionFile::Admin { command, .. } = &step.action {
                 commands.push(command.clone());
             }
@@ -139,14 +122,12 @@ impl Expectation {
             is_script: file.chaos.is_none() && file.workload.is_empty(),
             has_random_faults: file.chaos.is_some(),
             commands,
-            has_own_faults,
+            has_timed_step: file.chaos.is_none() && file.has_timed_recovery(),
             liveness: liveness.map(|info| info.name).collect(),
             epilogue_start: file.epilogue.as_ref().map(|_| Instant::ZERO + file.duration),
             scope: Scope::File,
-            dropped: Vec::new(),
             why_no_faults: None,
             limits: std::mem::take(&mut built.limits),
-            changed_settings: std::mem::take(&mut built.changed_settings),
             given_up: built.exemptions.clone(),
             drawn: Vec::new(),
         })
@@ -155,7 +136,6 @@ impl Expectation {
     /// The expectation for a seed that the file does not describe. `drawn` is what its faults and
     /// settings give up.
     pub(in crate::run) fn beyond_the_file(mut self, scope: Scope, drawn: &[Exemption]) -> Self {
-        self.dropped = self.stated_of_workload();
         self.scope = scope;
         self.drawn = drawn.to_vec();
         for line in &mut self.lines {
@@ -164,12 +144,13 @@ impl Expectation {
         self
     }
 
-    /// The expectation for the runs of `explore`, which judges only invariants.
+    /// The expectation for the runs that `explore` adds. They crash clients, so they can't be held
+    /// to the file's operations.
     pub(crate) fn for_explored_runs(&self) -> Self {
-        let mut explored = self.clone().beyond_the_file(Scope::Explored, &[]);
-        explored.dropped = self.beyond_invariants();
+        let mut explored = self.clone().beyond_the_file(Scope::MoreFaults, &[]);
         explored.expect.reaches.clear();
         explored.expect.never.clear();
+        explored.expect.operations = ExpectFile::default().operations;
         explored
     }
 
@@ -209,43 +190,20 @@ impl Expectation {
         has_other || !self.stated().is_empty()
     }
 
-    /// The fields of the file that a run with drawn settings or workloads does not check.
-    pub fn dropped(&self) -> &[&'static str] {
-        &self.dropped
-    }
-
-    /// The stated fields that the results of the invariants do not decide.
-    pub(crate) fn beyond_invariants(&self) -> Vec<&'static str> {
-        let mut fields = self.stated();
-        fields.retain(|field| !["expect.holds", "expect.violates"].contains(field));
-        fields
-    }
-
-    /// The stated fields that a seed with another workload cannot check.
-    pub(crate) fn stated_of_workload(&self) -> Vec<&'static str> {
-        let mut fields = self.stated();
-        fields.retain(|field| OF_OWN_WORKLOAD.contains(field));
-        fields
+    /// True if the file expects something that only applies to its own workload and commands.
+    pub(crate) fn describes_workload(&self) -> bool {
+        let fields = ["expect.operations", "expect.replies", "expect.nodes", "expect.measurements"];
+        self.stated().iter().any(|field| fields.contains(field))
     }
 
     /// True if it expects or accepts this violation of an invariant.
     pub(crate) fn allows(&self, invariant: &str, violation: &ViolationRecord) -> bool {
-        self.may_violate(invariant)
-            || (violation.exemption.is_some() && self.accepts_limit(invariant, violation.limit))
-            || self.is_explained_in_epilogue(invariant, violation)
+        self.may_violate(invariant) || self.accepts_cause(invariant, violation)
     }
 
     /// True if a violation was found after the end of the script.
     pub(in crate::run) fn is_of_epilogue(&self, violation: &ViolationRecord) -> bool {
         self.epilogue_start.is_some_and(|start| violation.at > start)
-    }
-
-    /// True if a known limit or a setting explains a violation of the epilogue. The author of a
-    /// script hasn't asked for that check, so it only fails a run for a bug, or because of `holds`.
-    fn is_explained_in_epilogue(&self, invariant: &str, violation: &ViolationRecord) -> bool {
-        let is_given_up = self.given_up.iter().any(|exempt| exempt.invariant == invariant);
-        let is_explained = violation.exemption.is_some() || is_given_up;
-        is_explained && self.is_of_epilogue(violation) && !self.is_in_holds(invariant)
     }
 
     /// True if it accepts a violation of an invariant, whatever its cause is.
@@ -258,67 +216,50 @@ impl Expectation {
             || self.drawn.iter().any(|exempt| exempt.invariant == invariant)
     }
 
-    /// True if an invariant must hold, although the file may accept its violation elsewhere.
+    /// True if an invariant must hold, whatever else the file accepts.
     fn insists_on(&self, invariant: &str) -> bool {
-        match self.scope {
-            Scope::File | Scope::Explored | Scope::Wide { .. } => self.is_in_holds(invariant),
-            Scope::Random => false,
-            Scope::Strict(strict) => strict.promises.contains(&invariant),
-        }
+        let is_promised =
+            matches!(self.scope, Scope::Strict(it) if it.promises.contains(&invariant));
+        is_promised || self.is_in_holds(invariant)
     }
 
     pub(in crate::run) fn is_in_holds(&self, invariant: &str) -> bool {
         self.expect.holds.names().iter().any(|name| name == invariant)
     }
 
-    /// True if it accepts a violation of an invariant that the limit with this name has caused.
-    /// `docs/expectations.md` has these rules as a table.
-    fn accepts_limit(&self, invariant: &str, limit: Option<&str>) -> bool {
-        let cause = self.classify(limit);
-        let (is_wide, adds_faults) = match self.scope {
-            Scope::File | Scope::Explored => (false, false),
-            Scope::Wide { adds_faults } => (true, adds_faults),
-            Scope::Random => return true,
-            Scope::Strict(strict) => return strict.limited.contains(&invariant),
-        };
-
-        // `holds` wins against the faults and the settings that the file itself has chosen.
-        let is_own_doing = !adds_faults || cause == Cause::ChangedSetting;
-        if is_own_doing && self.is_in_holds(invariant) {
+    /// True if a known limit or a weak setting has caused a violation, and that cause is accepted.
+    fn accepts_cause(&self, invariant: &str, violation: &ViolationRecord) -> bool {
+        if violation.exemption.is_none() || self.is_in_holds(invariant) {
             return false;
         }
 
-        match (&self.expect.exemptions, cause) {
-            (Exemptions::All, _) => true,
-            (Exemptions::Named(names), Cause::KnownLimit) => {
-                is_wide || names.iter().any(|name| name == invariant)
+        match (self.scope, &self.expect.exemptions) {
+            (Scope::Strict(strict), _) => strict.limited.contains(&invariant),
+            (Scope::Random, _) | (_, Exemptions::All) => true,
+            (_, exemptions) => {
+                let is_named = exemptions.names().iter().any(|name| name == invariant);
+                is_named && !self.is_due_to_settings(violation)
             }
-            (Exemptions::None, Cause::KnownLimit | Cause::DefaultSetting) => is_wide,
-            (Exemptions::Named(_), Cause::DefaultSetting) | (_, Cause::ChangedSetting) => false,
         }
     }
 
-    fn classify(&self, name: Option<&str>) -> Cause {
-        let limit = self.limits.iter().find(|limit| Some(limit.name) == name);
-        let Some(limit) = limit.filter(|limit| !limit.settings.is_empty()) else {
-            return Cause::KnownLimit;
-        };
-        let is_changed = limit.settings.iter().any(|name| self.changed_settings.contains(name));
-        if is_changed { Cause::ChangedSetting } else { Cause::DefaultSetting }
+    /// True if other settings would avoid the limit that has caused a violation.
+    fn is_due_to_settings(&self, violation: &ViolationRecord) -> bool {
+        self.limits.iter().any(|it| Some(it.name) == violation.limit && !it.settings.is_empty())
     }
 
-    /// Names the settings that give an invariant up, and says why. `exemption` is that of its
-    /// violation.
+    /// Names the settings behind the `exemption` of a violation, or those that give its invariant up
+    /// in each run.
     pub(crate) fn blame_settings(
         &self,
         invariant: &str,
         exemption: Option<&str>,
     ) -> Option<String> {
-        let of_each_run = self.given_up.iter().find(|exempt| exempt.invariant == invariant);
-        let reason = exemption.or(of_each_run.map(|exempt| exempt.reason))?;
+        let given_up = self.given_up.iter().find(|exempt| exempt.invariant == invariant);
+        let reason = exemption.or_else(|| Some(given_up?.reason))?;
         let limit = self.limits.iter().find(|it| it.reason == reason && !it.settings.is_empty())?;
 
-        let explanation = limit.explanation.as_deref().unwrap_or(reason);
+        let explanation = limit.explanation.as_deref().unwrap_or(limit.reason);
         Some(reports::findings::given_up_sentence(&quoted(limit.settings), explanation))
     }
 
@@ -328,9 +269,9 @@ impl Expectation {
         setting.or_else(|| Some(reports::findings::known_limit_sentence(exemption?, None)))
     }
 
-    /// True if the name of an invariant in `exemptions` would accept its known limits.
-    pub(crate) fn can_exempt(&self, invariant: &str) -> bool {
-        matches!(self.scope, Scope::File) && !self.is_in_holds(invariant)
+    /// True if a line in `expect` would accept the violations of an invariant.
+    pub(crate) fn can_accept(&self, invariant: &str) -> bool {
+        !self.scope.draws_settings() && !self.is_in_holds(invariant)
     }
 
     /// True if a command of an administrator must not be refused.
@@ -349,8 +290,7 @@ impl Expectation {
         for result in &outcome.invariants {
             if let Some(violation) = &result.violation
                 && let Some(reason) = violation.exemption
-                && (self.accepts_limit(result.name, violation.limit)
-                    || self.is_explained_in_epilogue(result.name, violation))
+                && self.accepts_cause(result.name, violation)
             {
                 accepted.push(Exemption { invariant: result.name, reason });
             }

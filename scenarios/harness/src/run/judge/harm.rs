@@ -3,9 +3,12 @@
 //! Many real systems promise neither fresh reads nor progress, so no invariant forbids this harm.
 //! It is counted, and does not fail a run.
 
+use std::collections::BTreeSet;
+
 use reports::findings::{Finding, Subject, Weight};
+use reports::measure::stale_keys;
 use serde_json::Value;
-use sim_engine::{InvariantResult, Outcome, Status};
+use sim_engine::{History, InvariantResult, Operation, Outcome, Status};
 
 use super::expectation::{Expectation, Scope};
 use super::unserved::judge_service;
@@ -20,7 +23,10 @@ pub(super) fn judge_harm(
     outcome: &Outcome,
     findings: &mut Vec<Finding>,
 ) {
-    for key in reports::measure::stale_keys(&outcome.history) {
+    let mut stale = stale_keys(&outcome.history);
+    stale.extend(first_reads_after_loss(outcome).iter().flat_map(stale_keys));
+
+    for key in stale {
         let key = key.to_string();
         // The history lacks what administrators have written or deleted.
         if !expectation.commands.iter().any(|command| may_change(command, &key)) {
@@ -31,6 +37,22 @@ pub(super) fn judge_harm(
 
     judge_suspended_safety(expectation, outcome, findings);
     judge_service(expectation, outcome, findings);
+}
+
+/// The operations of a script that has lost a server, and the reads of its epilogue up to the first
+/// update of their key. Those reads show whether the only copy of a write is on that server.
+fn first_reads_after_loss(outcome: &Outcome) -> Option<History> {
+    let end = outcome.end.as_ref().filter(|end| !end.lost.is_empty())?;
+    let mut history = end.history.clone()?;
+
+    let mut updated = BTreeSet::new();
+    for record in history.operations.split_off(outcome.history.operations.len()) {
+        match record.operation {
+            Operation::Read { key } if !updated.contains(&key) => history.operations.push(record),
+            other => updated.extend(other.keys()),
+        }
+    }
+    Some(history)
 }
 
 /// Adds the safety invariants that the faults of the file have suspended, as a wiped disk does.

@@ -1,6 +1,7 @@
 //! Finds the steps of a scenario that did not do what they say.
 
 use reports::findings::{Finding, Subject, Weight};
+use reports::sweep::{MAY_BE_IDLE, MAY_MISS};
 use sim_engine::Outcome;
 
 use super::expectation::{Expectation, Line};
@@ -93,8 +94,10 @@ fn idle_fault(expectation: &Expectation, kind: &str) -> Option<Finding> {
     let first = steps.first()?;
 
     let reason = why_without_effect(kind, expectation.protocol);
-    let why = format!("the fault `{kind}` of {} did not take effect{reason}", quoted(&steps));
-    Some(Finding::new(Subject::Missed, first, Weight::Missing, why).excused_if(is_by_chance))
+    let why =
+        format!("the fault `{kind}` of {} did not take effect{reason}; {MAY_MISS}", quoted(&steps));
+    let finding = Finding::new(Subject::Missed, first, Weight::Missing, why);
+    Some(finding.excused_if(is_by_chance || MAY_BE_IDLE.contains(&kind)))
 }
 
 /// The end of the sentence about a fault without effect; empty if the reason is not known.

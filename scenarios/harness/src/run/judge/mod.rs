@@ -13,7 +13,8 @@
 //! - The system is **unrecovered** at the end, but no time is known by which it must recover.
 //!
 //! The **scope** of a run says how far it departs from its file. A search adds faults, and
-//! `--randomize` also **draws the settings**. Such a run need not show what the file expects.
+//! `--randomize` also **draws the settings**. Such a run need not show what has to happen, but only
+//! drawn settings excuse a violation.
 //!
 //! # Stages
 //!
@@ -26,7 +27,7 @@
 pub(super) mod expectation;
 mod harm;
 mod idle_steps;
-mod unserved;
+pub(super) mod unserved;
 
 use reports::findings::{Finding, Subject, Weight};
 use reports::findings::{stopped_sentence, undecided_sentence};
@@ -35,9 +36,11 @@ use reports::violation_sentence;
 use sim_engine::{Inconclusive, InvariantResult, Operation, Outcome, Status, ViolationRecord};
 
 use super::incident::{Deviation, Observations};
+use super::loss::Stuck;
 use expectation::{Expectation, Scope};
 use harm::judge_harm;
 use idle_steps::judge_steps;
+use unserved::STUCK;
 
 /// Judges a run. Returns no finding if all is as the scenario expects.
 pub(crate) fn judge_run(
@@ -73,20 +76,54 @@ pub(crate) fn judge_run(
     for Deviation { field, why } in observations.deviations {
         findings.push(Finding::new(Subject::Deviation, field, Weight::Fails, why));
     }
-    findings.extend(expectation.dropped().iter().copied().map(unchecked_field));
 
     if let Some(why) = &expectation.why_no_faults {
         findings.push(Finding::new(Subject::Undecided, "chaos", Weight::Undecided, why.clone()));
     }
 
-    // The cause is the name of this finding, because that is what the last line shows.
-    if let Some(cause) = observations.unchecked_recovery {
-        let why = format!("recovery was not checked: {cause}");
-        findings.push(Finding::new(Subject::UncheckedRecovery, &cause, Weight::Counted, why));
-    }
-
+    judge_end(expectation, outcome, observations.stuck, &mut findings);
     judge_harm(expectation, outcome, &mut findings);
     findings
+}
+
+/// Adds what the last recovery has left open.
+fn judge_end(
+    expectation: &Expectation,
+    outcome: &Outcome,
+    stuck: Option<Stuck>,
+    findings: &mut Vec<Finding>,
+) {
+    if outcome.end.as_ref().is_some_and(|end| end.is_cut_short) {
+        let why = "the epilogue has more events than `events_max` allows".to_owned();
+        findings.push(Finding::new(Subject::Stopped, "events_max", Weight::Undecided, why));
+    }
+
+    let is_failure = |it: &Finding| it.subject == Subject::Violation && it.weight == Weight::Fails;
+    match stuck {
+        Some(Stuck::Blamed(cause)) => {
+            let violation = findings.iter_mut().find(|finding| finding.name == STUCK);
+            violation.expect("the outcome has the violation").setting = Some(cause);
+        }
+        // The cause is the name of this finding, because that is what the last line shows.
+        Some(Stuck::Excused(cause)) if !findings.iter().any(is_failure) => {
+            let why = format!("the run ended stuck: {cause}");
+            findings.push(Finding::new(Subject::EndedStuck, &cause, Weight::Counted, why));
+        }
+        _ => {}
+    }
+
+    let mut liveness =
+        outcome.invariants.iter().filter(|it| expectation.liveness.contains(&it.name));
+    if expectation.has_timed_step
+        && !liveness.clone().any(harm::has_verdict)
+        && let Some(result) =
+            liveness.find(|it| it.suspended.is_some() && !expectation.may_violate(it.name))
+        && !result.is_undecided
+    {
+        let why = undecided_sentence(result.name, result.suspended.as_deref().unwrap_or_default());
+        let finding = Finding::new(Subject::UncheckedRecovery, result.name, Weight::Undecided, why);
+        findings.push(finding.excused_if(is_beyond_the_file(expectation)));
+    }
 }
 
 /// Judges the result of one invariant. Returns `None` if it held, or need not be checked.
@@ -162,11 +199,6 @@ impl NoVerdict {
     }
 }
 
-/// The finding on a field of `expect` that a run cannot check.
-fn unchecked_field(field: &str) -> Finding {
-    Finding::new(Subject::NotChecked, field, Weight::Counted, format!("`{field}` was not checked"))
-}
-
 /// True if the seed has drawn faults or settings that can prevent what the file expects.
 const fn is_beyond_the_file(expectation: &Expectation) -> bool {
     !matches!(expectation.scope, Scope::File)
@@ -227,12 +259,8 @@ fn judge_what_must_happen(
 
 /// Adds the counts of `expect.operations` that differ from those of the run.
 fn judge_operations(expectation: &Expectation, outcome: &Outcome, findings: &mut Vec<Finding>) {
-    if is_beyond_the_file(expectation) {
-        return;
-    }
-
-    // A script makes the same requests in each seed. Other counts describe the file's own seed.
-    let has_all_requests = expectation.is_script && outcome.steps_not_executed.is_empty();
+    // A step only has to be executed in one seed, and the others lack its requests.
+    let has_all_requests = outcome.steps_not_executed.is_empty() || expectation.has_random_faults;
     let weight = if has_all_requests { Weight::Fails } else { Weight::Missing };
 
     let counts = outcome.history.counts();

@@ -1,17 +1,20 @@
 //! Finds the clients that a run has not served: at its end, or for most of the time.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use reports::findings::{Finding, Subject, Weight};
-use sim_engine::{Duration, Ending, Instant, Key, NodeId, Operation, OperationRecord, Outcome};
+use sim_engine::{
+    Duration, Ending, History, Instant, Key, NodeId, Operation, OperationRecord, Outcome,
+};
 
 use super::expectation::{Expectation, Scope};
-use super::harm::has_verdict;
 
-/// A client of a workload is unserved if so many of its last requests did not succeed.
+/// The invariant that a run violates if it ends stuck although the system should recover.
+pub(crate) const STUCK: &str = protocols_kit::OPERATIONS_SUCCEED.name;
+
+/// A client is unserved if so many of its last requests failed.
 const FAILURES_MIN: u32 = 3;
-/// Fewer suffice if they have taken this part of the run: a tenth.
-const WAIT_PARTS: u64 = 10;
 
 /// The facts with which the holder of a lock ends its job.
 const JOB_FINISHED: &str = "lock-released";
@@ -27,11 +30,16 @@ struct Request<'o> {
     until: Instant,
 }
 
-/// The requests in a row that did not succeed.
-#[derive(Clone, Copy)]
-struct Series {
-    requests: u32,
-    from: Instant,
+/// The latest requests of one kind, none of which has succeeded.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::run) struct Series {
+    pub(in crate::run) client: NodeId,
+    pub(in crate::run) are_reads: bool,
+    /// True if an earlier request of this kind has succeeded in the same period.
+    pub(in crate::run) follows_success: bool,
+    failures: u32,
+    /// `None` while the last request is a success.
+    since: Option<Instant>,
     until: Instant,
 }
 
@@ -45,8 +53,8 @@ pub(super) fn judge_service(
         findings.push(Finding::new(Subject::UnservedClient, name, Weight::Counted, why));
     };
 
-    // The faults that a search adds are meant to be more than the clients can bear.
-    if !matches!(expectation.scope, Scope::File | Scope::Explored) {
+    // The faults that a search adds are meant to interrupt the service.
+    if !matches!(expectation.scope, Scope::File) {
         return;
     }
 
@@ -57,20 +65,12 @@ pub(super) fn judge_service(
         add("lookups", "the lookups of a client were wrong for most of the run".to_owned());
     }
 
-    // The service of a run with random faults is often judged already. Most seeds end here.
-    let is_judged = is_service_judged(expectation, outcome);
-    let requests = if is_judged { Vec::new() } else { list_requests(expectation, outcome) };
-
-    let is_outage_stated = expectation.expect.measurements.contains_key("unavailable");
-    if !is_outage_stated && is_mostly_unavailable(expectation, outcome, &requests) {
+    // So are random faults. Otherwise, the file may have said which outages it expects.
+    let expect = &expectation.expect;
+    let is_stated = expect.measurements.contains_key("unavailable")
+        || (expectation.is_script && expect.operations.ok.is_some());
+    if !expectation.has_random_faults && !is_stated && is_mostly_unavailable(expectation, outcome) {
         add("unavailable", "a client was not served for most of the run".to_owned());
-    }
-
-    for (name, are_reads) in [("reads", true), ("writes", false)] {
-        let of_kind = requests.iter().filter(|request| request.is_read() == are_reads);
-        if ends_unserved(expectation, outcome, of_kind) {
-            add(name, format!("the last {name} of a client did not succeed"));
-        }
     }
 }
 
@@ -86,40 +86,26 @@ fn has_mostly_wrong_lookups(outcome: &Outcome) -> bool {
     errors.any(|millis| Duration::millis(*millis).times(2) > outcome.simulated)
 }
 
-/// True if an invariant or the file has decided which operations must succeed.
-fn is_service_judged(expectation: &Expectation, outcome: &Outcome) -> bool {
-    if expectation.is_script {
-        return expectation.expect.operations.ok.is_some();
-    }
-
-    // `operations-succeed` judges only a recovery, and a step can come later.
-    let has_steps = expectation.has_own_faults || !expectation.commands.is_empty();
-    let name = protocols_kit::OPERATIONS_SUCCEED.name;
-    let result = outcome.invariants.iter().find(|result| result.name == name);
-    result.is_some_and(has_verdict) && !has_steps
-}
-
 /// The requests of a run in their order, without those that may have been rightly refused.
-fn list_requests<'o>(expectation: &Expectation, outcome: &'o Outcome) -> Vec<Request<'o>> {
+fn list_requests<'o>(refusals: &[&str], history: &'o History, end: Instant) -> Vec<Request<'o>> {
     let mut values: BTreeMap<Key, i64> = BTreeMap::new();
     let mut requests = Vec::new();
-    for record in &outcome.history.operations {
+    for record in &history.operations {
         let is_served = match record.ended.as_ref().map(|ended| &ended.ending) {
             Some(Ending::Ok(_)) => {
                 note_value(&record.operation, &mut values);
                 true
             }
-            Some(Ending::Failed(reason)) if expectation.refusals.contains(reason) => true,
+            Some(Ending::Failed(reason)) if refusals.contains(reason) => true,
             // The abort of a transaction does not say whether its condition was the cause.
             Some(Ending::Failed(_))
-                if expectation.refusals.is_empty() && may_be_unmet(&record.operation, &values) =>
+                if refusals.is_empty() && may_be_unmet(&record.operation, &values) =>
             {
                 continue;
             }
             Some(_) | None => false,
         };
 
-        let end = Instant::ZERO + outcome.simulated;
         let until = record.ended.as_ref().map_or(end, |ended| ended.at);
         requests.push(Request { record, is_served, until });
     }
@@ -147,17 +133,15 @@ fn may_be_unmet(operation: &Operation, values: &BTreeMap<Key, i64>) -> bool {
 }
 
 /// True if some client was not served for more than half of its time or, in a script, its requests.
-fn is_mostly_unavailable(
-    expectation: &Expectation,
-    outcome: &Outcome,
-    requests: &[Request<'_>],
-) -> bool {
+fn is_mostly_unavailable(expectation: &Expectation, outcome: &Outcome) -> bool {
+    let end = Instant::ZERO + outcome.simulated;
+    let requests = list_requests(expectation.refusals, &outcome.history, end);
     let mut by_client: BTreeMap<NodeId, Vec<&Request<'_>>> = BTreeMap::new();
-    for request in requests {
+    for request in &requests {
         by_client.entry(request.record.client).or_default().push(request);
     }
 
-    // A script makes too few requests to measure a time. Its last ones are counted anyway.
+    // A script makes too few requests to measure a time.
     if expectation.is_script {
         return by_client.values().any(|own| {
             let unserved = own.iter().filter(|request| !request.is_served).count();
@@ -165,10 +149,6 @@ fn is_mostly_unavailable(
         });
     }
 
-    // Random faults are meant to interrupt the service again and again.
-    if expectation.has_random_faults {
-        return false;
-    }
     let has_long_outage = outcome.measurements.unavailable.times(2) > outcome.simulated;
     has_long_outage || by_client.values().any(|own| is_unserved_for_half(own))
 }
@@ -189,43 +169,47 @@ fn is_unserved_for_half(requests: &[&Request<'_>]) -> bool {
     unserved.times(2) > active
 }
 
-/// True if the last of these requests of some client did not succeed.
-fn ends_unserved<'r>(
-    expectation: &Expectation,
-    outcome: &Outcome,
-    requests: impl Iterator<Item = &'r Request<'r>>,
-) -> bool {
+/// The clients whose reads or whose updates no longer succeed at the end of a period.
+pub(in crate::run) fn unserved_at_end(
+    refusals: &[&str],
+    history: &History,
+    period: &Range<Instant>,
+) -> Vec<Series> {
     // Keep a series for each client, and for each of its keys: one shard can be down alone.
-    let mut open: BTreeMap<(NodeId, Option<Key>), Series> = BTreeMap::new();
-    for request in requests {
-        // Most requests neither begin nor end a series.
-        if request.is_served && open.is_empty() {
+    let mut all: BTreeMap<(NodeId, bool, Option<Key>), Series> = BTreeMap::new();
+    for request in list_requests(refusals, history, period.end) {
+        let record = request.record;
+        if request.until <= period.start {
             continue;
         }
 
-        let record = request.record;
+        let (client, are_reads) =
+            (record.client, matches!(record.operation, Operation::Read { .. }));
+        let empty = Series {
+            client,
+            are_reads,
+            follows_success: false,
+            failures: 0,
+            since: None,
+            until: request.until,
+        };
         for key in record.operation.keys().map(Some).chain([None]) {
+            let series = all.entry((client, are_reads, key)).or_insert(empty);
             if request.is_served {
-                open.remove(&(record.client, key));
+                *series = Series { follows_success: true, ..empty };
             } else {
-                let first = Series { requests: 0, from: record.invoked_at, until: request.until };
-                let series = open.entry((record.client, key)).or_insert(first);
-                series.requests += 1;
+                series.failures += u32::from(record.ended.is_some());
+                series.since.get_or_insert(record.invoked_at.max(period.start));
                 series.until = request.until;
             }
         }
     }
 
-    // A script does not repeat its requests.
-    let failures_min = if expectation.is_script { 1 } else { FAILURES_MIN };
-    open.values().any(|series| {
-        let is_long = series.until.since(series.from).times(WAIT_PARTS) >= outcome.simulated;
-        is_long || series.requests >= failures_min
-    })
-}
-
-impl Request<'_> {
-    const fn is_read(&self) -> bool {
-        matches!(self.record.operation, Operation::Read { .. })
-    }
+    // Failures in the first half are part of the recovery. One request that hangs is enough.
+    let half = Duration::nanos(period.end.since(period.start).as_nanos() / 2);
+    let is_stuck = |series: &Series| {
+        let is_long = series.since.is_some_and(|since| series.until.since(since) >= half);
+        series.until > period.start + half && (is_long || series.failures >= FAILURES_MIN)
+    };
+    all.into_values().filter(is_stuck).collect()
 }

@@ -3,13 +3,16 @@
 //! A server that returns repairs what a failover has left undone. Only a lasting loss shows whether
 //! the others make progress on their own. `targets` lists what a file must survive, `scenario`
 //! builds the run for one of those losses, and `verdict` explains an outage that is too long.
+//! `stuck` uses the same runs for the check at the end of every run.
 
 mod scenario;
+mod stuck;
 mod targets;
 mod verdict;
 
+pub(crate) use stuck::{EndCheck, Stuck};
 pub(super) use targets::Survival;
-pub(crate) use verdict::first_fatal_loss;
+pub use verdict::{FatalLoss, first_fatal_loss};
 
 use serde_json::{Value, json};
 use sim_engine::Duration;
@@ -25,7 +28,9 @@ impl WithLoss {
     /// begin again at that time, because an idle system shows no failure.
     pub(crate) fn of(file: &Value, lost: &Value, at: Duration) -> Self {
         let mut steps = entries(file, "steps");
-        steps.push(json!({ "at": at, "do": { "crash": { "node": lost } } }));
+        if *lost != json!([]) {
+            steps.push(json!({ "at": at, "do": { "crash": { "node": lost } } }));
+        }
 
         let mut workloads = entries(file, "workload");
         for mut copy in entries(file, "workload") {

@@ -20,6 +20,9 @@ const OPERATIONS_MIN: u64 = 10;
 /// More operations than these would only make the run slower.
 const OPERATIONS_MAX: u64 = 200;
 
+/// The names of many lost servers would exceed the limit of a title.
+const TITLE_MAX: usize = 90;
+
 /// Follows the name of a loss in `--lose` to choose `Deployment::AfterCommands`.
 const AFTER_COMMANDS: &str = "+admin";
 
@@ -43,7 +46,8 @@ impl Deployment {
 impl Scenario {
     /// The run of `expect.survives` in which `system` loses the server or the place `lost`.
     pub fn after_loss(&self, system: &str, lost: &str, seed: u64) -> Result<Self, Problem> {
-        let prepared = prepare(self, system, None)?;
+        let real = &self.with_real_timeouts()?;
+        let prepared = prepare(real, system, None)?;
         let Some(survival) = &prepared.survival else {
             let what = format!("`--lose` repeats a run of `survives`, which `{system}` lacks");
             let hint = r#"add `"survives": {"within": "5s"}` to `expect`"#.to_owned();
@@ -62,7 +66,7 @@ impl Scenario {
             return Err(Problem::new(what).hint(suggest(lost, names).unwrap_or(all)));
         };
         self.of_file(&file_after_loss(
-            self,
+            real,
             &prepared,
             (chosen, deployment),
             survival.within,
@@ -87,7 +91,7 @@ pub(super) fn file_after_loss(
     seed: u64,
 ) -> Result<Value, Problem> {
     let system = scenario.system(&prepared.system)?;
-    let script = ["chaos", "steps", "operations", "epilogue"];
+    let script = ["chaos", "steps", "operations"];
     let mut file = without(&prepared.as_written(seed), &script);
 
     // Clients begin once the system has settled, so that a slow start is no outage. They then have
@@ -109,9 +113,13 @@ pub(super) fn file_after_loss(
     file["steps"] = json!(steps);
     file["workload"] = json!(workloads);
     file["duration"] = json!((at + settling + within).min(DURATION_MAX));
+    file["epilogue"] = Value::Null;
     file["events_max"] = json!(EVENTS_MAX);
-    file["title"] = json!(translate(&format!("{} is lost for good", loss.name)));
-    file["lesson"] = file["title"].clone();
+    if !loss.servers.is_empty() {
+        let title = translate(&format!("{} is lost for good", loss.name)).into_owned();
+        file["title"] = json!(title.chars().take(TITLE_MAX).collect::<String>());
+        file["lesson"] = file["title"].clone();
+    }
 
     // The other runs of the file judge its invariants.
     let invariants: Vec<&str> = prepared.invariants.iter().map(|info| info.name).collect();

@@ -134,7 +134,7 @@ fn list_losses(servers: &[Server<'_>], except: &[String]) -> Vec<Loss> {
 }
 
 /// The name of a role, which the long form writes as the only key of an object.
-fn role_of<'s>(node: &NodeFile<'s>) -> &'s str {
+pub(super) fn role_of<'s>(node: &NodeFile<'s>) -> &'s str {
     let key = node.role.as_object().and_then(|role| role.keys().next());
     key.map(String::as_str).or(node.role.as_str()).unwrap_or_default()
 }

@@ -1,13 +1,15 @@
 //! Runs the losses of `expect.survives`, and explains the first outage that is too long.
 
 use reports::Report;
-use reports::findings::stopped_sentence;
+use reports::findings::{Finding, Subject, Weight, stopped_sentence};
 use reports::formats::{OutageReason, outage_reasons};
+use reports::program::quoted;
 use reports::times::spoken;
 use serde_json::Value;
 use sim_engine::{Duration, Instant, Outage, Outcome, Recording};
 
 use super::scenario::{Deployment, file_after_loss};
+use super::targets::Survival;
 use crate::check::Scenario;
 use crate::document::Problem;
 use crate::run::outline::abridged;
@@ -19,7 +21,7 @@ const SEEDS: [u64; 3] = [0, 1, 2];
 
 /// A loss that a system has not been shown to survive.
 #[derive(Debug)]
-pub(crate) struct FatalLoss {
+pub struct FatalLoss {
     /// The server or the place, as `--lose` takes it.
     pub(crate) lost: String,
     pub(crate) seed: u64,
@@ -29,27 +31,47 @@ pub(crate) struct FatalLoss {
     pub(crate) is_undecided: bool,
 }
 
-/// Returns the first loss that a system must survive but doesn't.
+impl FatalLoss {
+    /// The options that repeat its run.
+    pub(crate) fn options(&self) -> String {
+        format!("--lose {} --seed {}", quoted(&self.lost), self.seed)
+    }
+
+    /// The finding for a command that judges a single run.
+    pub fn finding(&self) -> Finding {
+        let weight = if self.is_undecided { Weight::Undecided } else { Weight::Fails };
+        let why = format!("{}; `{}` repeats that run", self.why, self.options());
+        Finding::new(Subject::Deviation, "expect.survives", weight, why)
+    }
+}
+
+/// Returns the first loss that a system must survive but doesn't. Before each run, `goes_on` can
+/// end the check, whose result then means nothing.
 ///
 /// An `admin` step can belong to the deployment, like the removal of a voter, or to an incident,
 /// like a manual failover. So the losses run with and without these steps, and have to agree.
-pub(crate) fn first_fatal_loss(
+pub fn first_fatal_loss(
     scenario: &Scenario,
     prepared: &Prepared,
+    goes_on: &dyn Fn() -> bool,
 ) -> Result<Option<FatalLoss>, Problem> {
-    let declared = try_losses(scenario, prepared, Deployment::Declared)?;
+    let Some(survival) = &prepared.survival else { return Ok(None) };
+    let scenario = &scenario.with_real_timeouts()?;
+    let real = prepare(scenario, &prepared.system, prepared.mutant.map(|mutant| mutant.0))?;
+    let try_all = |deployment| try_losses(scenario, &real, (survival, deployment), goes_on);
+
+    let declared = try_all(Deployment::Declared)?;
     if scenario.file.steps.iter().all(|step| step.action.kind() != "admin") {
         return Ok(declared);
     }
 
-    let (mut loss, remark) =
-        match (declared, try_losses(scenario, prepared, Deployment::AfterCommands)?) {
-            (Some(loss), None) => (loss, "this only happens before the `admin` steps"),
-            (None, Some(loss)) => {
-                (loss, "this only happens after the `admin` steps, which run without the others")
-            }
-            (declared, _) => return Ok(declared),
-        };
+    let (mut loss, remark) = match (declared, try_all(Deployment::AfterCommands)?) {
+        (Some(loss), None) => (loss, "this only happens before the `admin` steps"),
+        (None, Some(loss)) => {
+            (loss, "this only happens after the `admin` steps, which run without the others")
+        }
+        (declared, _) => return Ok(declared),
+    };
     let advice = "move `survives` to a file that has no `admin` steps";
     loss.why = format!("{}; {remark}; {advice}", loss.why);
     loss.is_undecided = true;
@@ -60,12 +82,11 @@ pub(crate) fn first_fatal_loss(
 fn try_losses(
     scenario: &Scenario,
     prepared: &Prepared,
-    deployment: Deployment,
+    (survival, deployment): (&Survival, Deployment),
+    goes_on: &dyn Fn() -> bool,
 ) -> Result<Option<FatalLoss>, Problem> {
-    let Some(survival) = &prepared.survival else { return Ok(None) };
-
     for loss in &survival.losses {
-        for seed in SEEDS {
+        for seed in SEEDS.into_iter().take_while(|_| goes_on()) {
             let file =
                 file_after_loss(scenario, prepared, (loss, deployment), survival.within, seed)?;
             let trial = Trial { scenario, system: &prepared.system, seed, within: survival.within };
@@ -108,11 +129,19 @@ fn unexplained_violation(outcome: &Outcome, deployment: Deployment) -> Option<&'
 }
 
 /// One seed of one loss, which can be run with different files.
-struct Trial<'s> {
-    scenario: &'s Scenario,
-    system: &'s str,
-    seed: u64,
-    within: Duration,
+pub(super) struct Trial<'s> {
+    pub(super) scenario: &'s Scenario,
+    pub(super) system: &'s str,
+    pub(super) seed: u64,
+    pub(super) within: Duration,
+}
+
+/// The longest outage of a run.
+pub(super) struct Explained {
+    length: Duration,
+    has_ended: bool,
+    /// What accounts for most of it, as clauses.
+    pub(super) causes: Vec<String>,
 }
 
 impl Trial<'_> {
@@ -120,26 +149,39 @@ impl Trial<'_> {
         prepare(&self.scenario.of_file(file)?, self.system, None)
     }
 
-    fn outcome(&self, file: &Value) -> Result<Outcome, Problem> {
+    pub(super) fn outcome(&self, file: &Value) -> Result<Outcome, Problem> {
         Ok(run(&self.prepare(file)?, self.seed, Recording::Nothing).outcome)
     }
 
     /// Says how long the outage of a file is, and what accounts for most of it.
     fn explain(&self, file: &Value, lost: &[String]) -> Result<String, Problem> {
+        let Explained { length, has_ended, causes } = self.longest_outage(file, lost, share_of)?;
+        let harm = if has_ended { "are not served for" } else { "are still not served after" };
+        let excess = format!("clients {harm} {length}, but `survives` allows {}", self.within);
+        Ok([vec![spoken(&excess)], causes].concat().join("; "))
+    }
+
+    /// Finds the longest outage of a file. `describe` words each of its reasons.
+    pub(super) fn longest_outage(
+        &self,
+        file: &Value,
+        lost: &[String],
+        describe: fn(&OutageReason) -> String,
+    ) -> Result<Explained, Problem> {
         let report = abridged(&self.prepare(file)?, self.seed, String::new());
         let outages = report.outcome.outages(&report.trace, report.refusals);
         let longest = outages.iter().max_by_key(|outage| outage.length());
 
         let length = report.outcome.measurements.unavailable;
         let has_ended = longest.is_some_and(|outage| outage.time.end < report.trace.end);
-        let harm = if has_ended { "are not served for" } else { "are still not served after" };
-        let excess = format!("clients {harm} {length}, but `survives` allows {}", self.within);
-        let mut clauses = vec![spoken(&excess)];
+        let mut clauses = Vec::new();
 
         // A node that waits names its setting. For other outages, experiments find it.
         let reasons = longest.map(|outage| main_reasons(&report, outage)).unwrap_or_default();
         if let Some(server) = self.blamed_contact(file, lost) {
             clauses.push(format!("`keeps_contact` ties a client to {server}"));
+        } else if self.is_due_to_retries(file) {
+            clauses.push("a client's `retry` and `give_up` settings cause this".to_owned());
         } else {
             clauses.extend(reasons.iter().map(describe));
 
@@ -150,24 +192,28 @@ impl Trial<'_> {
                 clauses.extend(blamed.map(|name| format!("the `{name}` setting causes this")));
             }
         }
-        Ok(clauses.join("; "))
+        Ok(Explained { length, has_ended, causes: clauses })
     }
 
     /// The lost server that a client insists on, if the outage is short enough without that.
     fn blamed_contact(&self, file: &Value, lost: &[String]) -> Option<String> {
         let mut file = file.clone();
         let mut contact = None;
-        for list in ["/nodes", "/systems/0/nodes"] {
-            let groups = file.pointer_mut(list).and_then(Value::as_array_mut).into_iter().flatten();
-            for client in groups.filter_map(|group| group.pointer_mut("/role/client")) {
-                let server = lost.iter().find(|name| client["contact"] == **name);
-                if server.is_some() && client["keeps_contact"] == true {
-                    client["keeps_contact"] = Value::Bool(false);
-                    contact = server.cloned();
-                }
+        edit_clients(&mut file, |client| {
+            let server = lost.iter().find(|name| client["contact"] == **name);
+            if server.is_some() && client["keeps_contact"] == true {
+                client["keeps_contact"] = Value::Bool(false);
+                contact = server.cloned();
             }
-        }
+        });
         contact.filter(|_| self.outage(&file).is_some_and(|length| length <= self.within))
+    }
+
+    /// True if the outage is short enough once all clients retry as usual.
+    fn is_due_to_retries(&self, file: &Value) -> bool {
+        let mut usual = file.clone();
+        edit_clients(&mut usual, |client| *client = without(client, &["retry", "give_up"]));
+        usual != *file && self.outage(&usual).is_some_and(|length| length <= self.within)
     }
 
     /// The settings that make an outage of this length too long. Returning one of them to its
@@ -199,6 +245,14 @@ impl Trial<'_> {
     /// The longest outage in the run of a file. Returns `None` if the file is invalid.
     fn outage(&self, file: &Value) -> Option<Duration> {
         Some(self.outcome(file).ok()?.measurements.unavailable)
+    }
+}
+
+/// Changes the settings of each client in a file.
+fn edit_clients(file: &mut Value, mut edit: impl FnMut(&mut Value)) {
+    for list in ["/nodes", "/systems/0/nodes"] {
+        let groups = file.pointer_mut(list).and_then(Value::as_array_mut).into_iter().flatten();
+        groups.filter_map(|group| group.pointer_mut("/role/client")).for_each(&mut edit);
     }
 }
 
@@ -242,10 +296,15 @@ fn has_setting(reason: &OutageReason, setting: &str) -> bool {
     named == setting.rsplit('.').next()
 }
 
-fn describe(reason: &OutageReason) -> String {
-    let share = spoken(&format!("for {} of that time", reason.length));
+/// Says what a node has waited for.
+pub(super) fn wait_of(reason: &OutageReason) -> String {
     match &reason.setting {
-        Some(setting) => format!("{share}, {}, because of `{setting}`", reason.clause),
-        None => format!("{share}, {}", reason.clause),
+        Some(setting) => format!("{}, because of `{setting}`", reason.clause),
+        None => reason.clause.clone(),
     }
+}
+
+/// The same, with its share of the outage.
+fn share_of(reason: &OutageReason) -> String {
+    format!("{}, {}", spoken(&format!("for {} of that time", reason.length)), wait_of(reason))
 }

@@ -14,7 +14,8 @@ impl Draw<'_> {
     /// Adds the steps of an incident of the protocol, if the seed has one.
     pub(super) fn incident(&mut self, servers: &[String]) -> Option<()> {
         let is_limited = self.is_restricted() || self.keeps("kinds") || self.keeps("down_max");
-        if self.entry.incidents.is_empty() || is_limited || !self.is(PERCENT) {
+        if self.entry.incidents.is_empty() || is_limited || self.keeps_workload || !self.is(PERCENT)
+        {
             return None;
         }
         let text = self.pick(self.entry.incidents)?.replace("{target}", self.pick(servers)?);

@@ -65,7 +65,9 @@ impl Draw<'_> {
             if survived.is_empty() {
                 return is_named(kind) || is_relative;
             }
-            is_named(kind) || survived.contains(kind) && (is_relative || !self.keeps("kinds"))
+            let is_survived =
+                survived.contains(kind) && !self.entry.beyond_assumptions.contains(kind);
+            is_named(kind) || is_survived && (is_relative || !self.keeps("kinds"))
         };
         ChaosKind::ALL.into_iter().map(ChaosKind::name).filter(is_allowed).collect()
     }

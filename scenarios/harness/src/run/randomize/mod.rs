@@ -26,13 +26,12 @@ mod workload;
 use serde_json::{Value, json};
 use sim_engine::{Rng, RngPurpose, Strict};
 
-use super::incident::Incident;
 use super::judge::expectation;
 use super::prepared::{Prepared, prepare};
 use super::protocol::Entry;
 use crate::check::Scenario;
 use crate::document::Problem;
-use crate::file::{ActionFile, ChaosFile, ChaosTimes, Search};
+use crate::file::{ChaosFile, ChaosTimes, Search};
 pub(super) use search::SearchStart;
 
 /// The number of attempts to draw valid settings. Some exclude each other.
@@ -120,7 +119,11 @@ fn draw(request: Request<'_>, strict: Option<&'static Strict>) -> Result<Randomi
     });
     let scenario = &varied.scenario;
     let chaos = scenario.file.chaos.as_ref().expect("only variants with random faults are drawn");
-    let commands = strict.and_then(|strict| strict.commands).unwrap_or(entry.commands);
+    let keeps_workload = scope == Scope::Aimed || own.expectation.describes_workload();
+    let mut commands = strict.and_then(|strict| strict.commands).unwrap_or(entry.commands).to_vec();
+    commands.retain(|it| {
+        !keeps_workload && (scope == Scope::Settings || !entry.beyond_assumptions.contains(it))
+    });
     let mut draw = Draw {
         scenario,
         chaos,
@@ -131,7 +134,8 @@ fn draw(request: Request<'_>, strict: Option<&'static Strict>) -> Result<Randomi
         strict,
         overridden: limits::overridden(scenario, entry),
         survives: Vec::new(),
-        commands: if scope == Scope::Aimed { &[] } else { commands },
+        commands,
+        keeps_workload,
         rng,
         changes: Vec::new(),
         clients: Vec::new(),
@@ -160,7 +164,9 @@ struct Draw<'s> {
     overridden: Vec<String>,
     /// The kinds of faults and the commands that the seed may draw.
     survives: Vec<&'static str>,
-    commands: &'static [&'static str],
+    commands: Vec<&'static str>,
+    /// True if the seed has the workload of the file, and adds no commands.
+    keeps_workload: bool,
     rng: Rng,
     changes: Vec<(String, Value)>,
     clients: Vec<String>,
@@ -186,12 +192,13 @@ impl<'s> Draw<'s> {
         match self.scope {
             Scope::Aimed => prepared.exemptions.clear(),
             Scope::Wide => {
-                // What the settings of the file give up is for the file to accept.
+                // Only the file may give up a guarantee, so such a seed is drawn again.
                 let is_own = |name| own.exemptions.iter().any(|it| it.invariant == name);
-                prepared.exemptions.retain(|exempt| !is_own(exempt.invariant));
-                let scope = expectation::Scope::Wide { adds_faults: self.adds_faults(&scenario) };
+                if let Some(new) = prepared.exemptions.drain(..).find(|it| !is_own(it.invariant)) {
+                    return Err(Problem::new(new.reason));
+                }
                 prepared.expectation =
-                    prepared.expectation.beyond_the_file(scope, &prepared.exemptions);
+                    prepared.expectation.beyond_the_file(expectation::Scope::MoreFaults, &[]);
             }
             Scope::Settings => {
                 // The protocol can tell its recovery time only from settings that it has read.
@@ -209,20 +216,10 @@ impl<'s> Draw<'s> {
         }
         // A seed may draw a slow pace for its faults. What counts is the pace of the file.
         prepared.expectation.why_no_faults.clone_from(&own.expectation.why_no_faults);
-        if self.scope != Scope::Aimed {
-            // It describes the workload and the settings of the file.
-            prepared.incident = Incident::default();
+        if self.scope != Scope::Settings {
+            prepared.end_check.clone_from(&own.end_check);
         }
         Ok(Randomized { scenario, prepared, changes: std::mem::take(&mut self.changes) })
-    }
-
-    /// True if a drawn scenario has kinds of faults or commands that the file lacks.
-    fn adds_faults(&self, drawn: &Scenario) -> bool {
-        let mut kinds = drawn.file.chaos.iter().flat_map(|chaos| &chaos.kinds);
-        let has_other_kind = kinds.any(|kind| !self.chaos.kinds.contains(kind));
-
-        let mut added_steps = drawn.file.steps.iter().skip(self.scenario.file.steps.len());
-        has_other_kind || added_steps.any(|step| matches!(step.action, ActionFile::Admin { .. }))
     }
 
     /// Draws everything but the recovery.
@@ -248,7 +245,7 @@ impl<'s> Draw<'s> {
             self.delay("disk.sync", SYNCS);
         }
         // The checks of a user's program need each kind of request, and its final ones.
-        if has_settings || (self.scope == Scope::Wide && !self.is_of_program()) {
+        if !self.keeps_workload && (has_settings || !self.is_of_program()) {
             self.workload();
             self.commands(&servers);
         }
@@ -265,7 +262,7 @@ impl<'s> Draw<'s> {
             self.torn_batch(&servers);
         }
         self.random_faults();
-        if has_extras {
+        if has_extras && !self.keeps_workload {
             self.extras(&servers);
         }
         let drawn = std::mem::take(&mut self.steps);

@@ -6,10 +6,6 @@ use crate::document::Problem;
 use crate::file::Search;
 use crate::run::prepared::Prepared;
 
-/// In a wide search, one seed of so many is only aimed. The others accept known limits, so only
-/// these hold the system to all that the file expects.
-const AIMED_PERIOD: u64 = 4;
-
 /// What the seeds of a search draw their scenarios from.
 #[derive(Debug)]
 pub(in crate::run) struct SearchStart {
@@ -36,8 +32,7 @@ impl Prepared {
     /// it also does if the file has no room for another step.
     pub fn searched(&self, seed: u64) -> Option<Randomized> {
         let SearchStart { scenario, mutant, is_wide } = self.search.as_deref()?;
-        let is_aimed = !is_wide || seed % AIMED_PERIOD == AIMED_PERIOD - 1;
-        let scope = if is_aimed { Scope::Aimed } else { Scope::Wide };
+        let scope = if *is_wide { Scope::Wide } else { Scope::Aimed };
         let entry = scenario.registry.find(self.protocol)?;
         let request =
             Request { scenario, own: self, entry, mutant: mutant.as_deref(), seed, scope };

@@ -49,7 +49,7 @@ impl Draw<'_> {
 
     /// A command for `node`; `None` if the protocol has no commands.
     pub(super) fn command(&mut self, node: &str, servers: &[String]) -> Option<Value> {
-        let mut text = (*self.pick(self.commands)?).to_owned();
+        let mut text = (*self.pick(&self.commands.clone())?).to_owned();
         while text.contains("{server}") {
             text = text.replacen("{server}", self.pick(servers)?, 1);
         }

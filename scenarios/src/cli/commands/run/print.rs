@@ -112,7 +112,6 @@ pub(super) fn notes(request: &Request<'_>, runs: &Runs, is_too_long: bool) -> St
     notes.extend(runs.columns.iter().map(Column::note));
     for (system, report) in request.systems.iter().zip(&runs.reports) {
         input::note_warnings(&system.prepared);
-        notes += &advice::on_dropped_fields(&system.prepared);
         notes += &crate::cli::notes::pitfalls::notes(scenario, &system.prepared, report);
         notes += &on_long_run(system, report);
         // Random settings draw their own faults and limits.

@@ -37,7 +37,7 @@ pub(super) fn request<'a>(
     Ok(Request { scenario, arguments, has_texts, exports, seed, systems, has_pictures, folder })
 }
 
-/// The scenario of `--lose`: one of the runs with which `test` checks `expect.survives`.
+/// The scenario of `--lose`: one of the runs that check `expect.survives`.
 pub(super) fn after_loss(
     scenario: &Scenario,
     lost: &str,
@@ -53,7 +53,7 @@ pub(super) fn after_loss(
     };
 
     let seed = arguments.seed.unwrap_or(scenario.seed());
-    Ok(scenario.after_loss(system, lost, seed)?.into())
+    scenario.after_loss(system, lost, seed)
 }
 
 fn prepared(

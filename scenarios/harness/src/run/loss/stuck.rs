@@ -1,0 +1,277 @@
+//! The check at the end of a run: are the clients served?
+//!
+//! Faults can be too much for any system, so stuck clients alone prove nothing. The check therefore
+//! starts the deployment again and only takes away the lost servers. If that second run is stuck as
+//! well, although the system is meant to survive the loss, the deployment is at fault.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+
+use serde_json::Value;
+use sim_engine::{
+    EventId, History, Instant, InvariantResult, NodeId, Operation, OperationRecord, Outcome,
+    RunEnd, ViolationRecord,
+};
+
+use super::scenario::{Deployment, file_after_loss, starts, workloads};
+use super::targets::{Loss, role_of};
+use super::verdict::{Trial, wait_of};
+use crate::check::{NodeFile, Scenario, nodes_of};
+use crate::document::Problem;
+use crate::run::judge::unserved::{STUCK, Series, unserved_at_end};
+use crate::run::prepared::{Prepared, prepare};
+
+/// The second run doesn't depend on the seed of the first, so that all seeds can share it.
+const SEED: u64 = 0;
+/// The settling times at the end of the second run in which its clients must be served.
+const JUDGED_TIMES: u64 = 2;
+
+/// The property of a registry that a dead instance leaves its lists.
+const DEAD_REMOVED: &str = "dead-instances-removed";
+
+/// The check for one deployment.
+#[derive(Debug)]
+pub(crate) struct EndCheck {
+    scenario: Scenario,
+    system: usize,
+    /// The second run for each set of lost servers, or `None` if its clients were served.
+    second_runs: Mutex<BTreeMap<Vec<String>, Option<SecondRun>>>,
+}
+
+/// A second run whose clients were not served.
+#[derive(Clone, Debug)]
+struct SecondRun {
+    unserved: Vec<Series>,
+    /// What they were waiting for, and which settings are to blame.
+    causes: Vec<String>,
+}
+
+/// Why the clients of a run are not served at its end.
+#[derive(Debug)]
+pub(crate) enum Stuck {
+    /// The faults were too much for the system, for this reason.
+    Excused(String),
+    /// The deployment is at fault, as this sentence explains. The outcome has the violation.
+    Blamed(String),
+}
+
+impl Prepared {
+    /// Checks the end of a run. If the deployment is at fault, this adds a violation to the outcome.
+    pub(crate) fn check_end(&self, outcome: &mut Outcome) -> Option<Stuck> {
+        let check = self.end_check.as_deref()?;
+        let end = outcome.end.as_ref().filter(|end| !end.is_cut_short)?;
+        let has_failed = violation_of(outcome, STUCK).is_some_and(|it| it.exemption.is_none());
+        if has_failed || outcome.failed_assertion().is_some() {
+            return None;
+        }
+
+        let history = end.history.as_ref().unwrap_or(&outcome.history);
+        let mut unserved = unserved_at_end(self.refusals, history, &end.period);
+        if unserved.is_empty() {
+            return self.why_stuck_without_requests(check, outcome, end).map(Stuck::Excused);
+        }
+
+        let nodes = check.nodes();
+        let lost = check.lost(&nodes, end);
+        let is_due = |series: &Series| {
+            !is_pinned(&nodes[series.client.index()], &lost)
+                && (series.are_reads || !only_reads(&outcome.history, series.client))
+        };
+        unserved.retain(is_due);
+        unserved.first()?;
+
+        // Drawn settings may be too weak on purpose.
+        if self.expectation.scope.draws_settings() && !self.expectation.is_in_holds(STUCK) {
+            return Some(Stuck::Excused("the settings were drawn at random".to_owned()));
+        }
+        if !check.is_meant_to_survive(&nodes, &lost) {
+            let without = || format!("without {}", lost.join(", "));
+            return Some(Stuck::Excused(self.why_suspended(outcome).unwrap_or_else(without)));
+        }
+
+        let second = check.second_run(self, &lost);
+        let series = second.as_ref().and_then(|run| run.unserved.iter().find(|it| is_due(it)));
+        let (Some(second), Some(series)) = (&second, series) else {
+            return Some(Stuck::Excused("earlier faults or commands did lasting harm".to_owned()));
+        };
+
+        let requests = if series.are_reads { "reads" } else { "writes" };
+        let client = &nodes[series.client.index()].name;
+        let why = format!("the {requests} of {client} no longer succeed");
+        let violation = violation(why, history, end, series.client);
+        add_violation(outcome, violation);
+        Some(Stuck::Blamed(explain(&lost, &second.causes)))
+    }
+
+    /// The clients of a lock have jobs, and a registry answers even if its lists are wrong. Only the
+    /// liveness properties show whether such a system could go on without its lost servers.
+    fn why_stuck_without_requests(
+        &self,
+        check: &EndCheck,
+        outcome: &Outcome,
+        end: &RunEnd,
+    ) -> Option<String> {
+        end.lost.first()?;
+        let has_requests = end.history.as_ref().is_none_or(|all| !all.operations.is_empty());
+        let is_relevant = |it: &&InvariantResult| {
+            if has_requests {
+                it.name == DEAD_REMOVED && check.has_lost_instance(end)
+            } else {
+                check.has_clients() && self.expectation.liveness.contains(&it.name)
+            }
+        };
+
+        let mut results = outcome.invariants.iter().filter(is_relevant).peekable();
+        let reason = results.peek()?.suspended.clone();
+        reason.filter(|_| results.all(|result| result.suspended.is_some()))
+    }
+
+    /// The protocol's own reason why it can't make progress.
+    fn why_suspended(&self, outcome: &Outcome) -> Option<String> {
+        let liveness =
+            outcome.invariants.iter().filter(|it| self.expectation.liveness.contains(&it.name));
+        let mut suspended = liveness.filter(|result| result.suspended.is_some());
+        let result = suspended.clone().find(|it| it.name == STUCK).or_else(|| suspended.next())?;
+        result.suspended.clone()
+    }
+}
+
+impl EndCheck {
+    pub(in crate::run) fn new(scenario: &Scenario, system: usize) -> Self {
+        Self { scenario: scenario.clone(), system, second_runs: Mutex::default() }
+    }
+
+    fn nodes(&self) -> Vec<NodeFile<'_>> {
+        nodes_of(&self.scenario.file, self.system).expect("the nodes are checked")
+    }
+
+    /// True if some node has the role of a client, even if it has jobs instead of requests.
+    fn has_clients(&self) -> bool {
+        self.nodes().iter().any(|node| role_of(node) == "client")
+    }
+
+    /// True if a registry has lost one of the instances that it lists.
+    fn has_lost_instance(&self, end: &RunEnd) -> bool {
+        let nodes = self.nodes();
+        end.lost.iter().any(|id| role_of(&nodes[id.index()]) == "instance")
+    }
+
+    /// The names of the lost servers. A late node that no step starts was never there.
+    fn lost(&self, nodes: &[NodeFile<'_>], end: &RunEnd) -> Vec<String> {
+        let lost = end.lost.iter().map(|id| &nodes[id.index()]);
+        lost.filter(|node| self.is_deployed(node)).map(|node| node.name.clone()).collect()
+    }
+
+    fn is_deployed(&self, node: &NodeFile<'_>) -> bool {
+        !node.is_late || !starts(&self.scenario).is_empty()
+    }
+
+    /// True if the loss of each role is within what `deployments.json` lists for the system.
+    fn is_meant_to_survive(&self, nodes: &[NodeFile<'_>], lost: &[String]) -> bool {
+        let is_lost = |node: &&NodeFile<'_>| lost.contains(&node.name);
+        nodes.iter().filter(is_lost).all(|node| {
+            let role = role_of(node);
+            let alike = nodes.iter().filter(|it| role_of(it) == role && self.is_deployed(it));
+
+            // Redis has a single role for masters and replicas.
+            let is_replica = !node.role[role]["replica_of"].is_null();
+            let of_replica = self.scenario.tolerance(self.system, "replica").filter(|_| is_replica);
+            let tolerance = of_replica.or_else(|| self.scenario.tolerance(self.system, role));
+            tolerance
+                .is_some_and(|it| alike.clone().filter(is_lost).count() <= it.of(alike.count()))
+        })
+    }
+
+    fn second_run(&self, first: &Prepared, lost: &[String]) -> Option<SecondRun> {
+        let mut known = self.second_runs.lock().unwrap_or_else(PoisonError::into_inner);
+        let run = || self.try_second_run(first, lost).expect("it has the parts of a valid file");
+        known.entry(lost.to_vec()).or_insert_with(run).clone()
+    }
+
+    fn try_second_run(
+        &self,
+        first: &Prepared,
+        lost: &[String],
+    ) -> Result<Option<SecondRun>, Problem> {
+        let (scenario, system) = (&self.scenario, first.system.as_str());
+        if workloads(scenario, self.system).is_empty() {
+            return Ok(None);
+        }
+
+        // A seed of a search has its own workload, so start from the file.
+        let prepared = prepare(scenario, system, first.mutant.map(|mutant| mutant.0))?;
+        let within = scenario.settling_time(self.system).times(JUDGED_TIMES);
+        let failure = Loss { name: lost.join(", "), servers: lost.to_vec() };
+        let file =
+            file_after_loss(scenario, &prepared, (&failure, Deployment::Declared), within, SEED)?;
+
+        let trial = Trial { scenario, system, seed: SEED, within };
+        let outcome = trial.outcome(&file)?;
+        let until = outcome.simulated.as_nanos();
+        let period = Instant::from_nanos(until.saturating_sub(within.as_nanos()))
+            ..Instant::from_nanos(until);
+
+        let mut unserved = unserved_at_end(first.refusals, &outcome.history, &period);
+        unserved.retain(|series| !series.follows_success);
+        if unserved.is_empty() {
+            return Ok(None);
+        }
+        Ok(Some(SecondRun { unserved, causes: trial.longest_outage(&file, lost, wait_of)?.causes }))
+    }
+}
+
+fn violation_of<'o>(outcome: &'o Outcome, invariant: &str) -> Option<&'o ViolationRecord> {
+    outcome.invariants.iter().find(|result| result.name == invariant)?.violation.as_ref()
+}
+
+/// True for a client that only ever connects to a server which is lost.
+fn is_pinned(client: &NodeFile<'_>, lost: &[String]) -> bool {
+    let settings = &client.role[role_of(client)];
+    let is_lost = |server: &Value| lost.iter().any(|name| server == name);
+    let reads_from_lost =
+        settings["reads_from"].as_array().is_some_and(|all| all.iter().any(is_lost));
+    reads_from_lost || (settings["keeps_contact"] == true && is_lost(&settings["contact"]))
+}
+
+/// True for a client that has only read while others have written, such as one of a replica.
+fn only_reads(history: &History, client: NodeId) -> bool {
+    let (own, others): (Vec<_>, Vec<_>) =
+        history.operations.iter().partition(|it| it.client == client);
+    let is_read = |record: &&OperationRecord| matches!(record.operation, Operation::Read { .. });
+    !own.is_empty() && own.iter().all(is_read) && !others.iter().all(is_read)
+}
+
+/// Says what the second run has shown.
+fn explain(lost: &[String], causes: &[String]) -> String {
+    let proof = if lost.is_empty() {
+        "caused by the deployment: it is also stuck without any fault".to_owned()
+    } else {
+        format!("caused by the deployment: it doesn't survive the loss of {}", lost.join(", "))
+    };
+    [&[proof], causes].concat().join("; ")
+}
+
+/// The violation at the end of a run. Its witness is the last request of the client.
+fn violation(why: String, history: &History, end: &RunEnd, client: NodeId) -> ViolationRecord {
+    let last = history.operations.iter().rfind(|record| record.client == client);
+    let witness: Vec<EventId> = last.iter().map(|record| record.invoked).collect();
+    let event = witness.first().copied().unwrap_or(EventId(0));
+    ViolationRecord { at: end.period.end, event, why, witness, exemption: None, limit: None }
+}
+
+/// Replaces whatever the protocol has reported about its operations.
+fn add_violation(outcome: &mut Outcome, violation: ViolationRecord) {
+    let violated = InvariantResult {
+        name: STUCK,
+        exercised: 1,
+        violation: Some(violation),
+        suspended: None,
+        is_undecided: false,
+        overtime: None,
+    };
+
+    match outcome.invariants.iter_mut().find(|result| result.name == STUCK) {
+        Some(result) => *result = violated,
+        None => outcome.invariants.push(violated),
+    }
+}
