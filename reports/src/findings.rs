@@ -118,9 +118,11 @@ pub fn given_up_sentence(settings: &str, why: &str) -> String {
     format!("caused by the {} {noun}: {why}", settings.replacen(", ", " and ", 1))
 }
 
-/// The sentence about the line that accepts any violation of an invariant.
-pub fn acceptance_sentence(invariant: &str) -> String {
-    format!(r#"`"may-violate": ["{invariant}"]` in `expect` accepts it"#)
+/// The sentence about the line that accepts all violations which fail a run.
+pub fn acceptance_sentence(findings: &[Finding]) -> String {
+    let is_failing = |it: &&Finding| it.subject == Subject::Violation && it.weight == Weight::Fails;
+    let names: Vec<&str> = findings.iter().filter(is_failing).map(|it| it.name.as_str()).collect();
+    format!(r#"`"may-violate": ["{}"]` in `expect` accepts it"#, names.join(r#"", ""#))
 }
 
 /// The sentence about a known limit. With an invariant, it also says how to accept the limit.

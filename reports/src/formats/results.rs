@@ -94,9 +94,9 @@ impl Writer {
 
     /// A violation in a script is often what its author wants to show.
     fn hint(&mut self, report: &Report) {
-        if let Some((name, _)) = report.unexpected_violation().filter(|_| report.is_own_incident())
-        {
-            let hint = format!("`--rows` shows its causes; {}", acceptance_sentence(name));
+        if report.unexpected_violation().is_some() && report.is_own_incident() {
+            let hint =
+                format!("`--rows` shows its causes; {}", acceptance_sentence(&report.findings));
             self.wrapped(&" ".repeat(INDENT), INDENT, &hint);
         }
     }

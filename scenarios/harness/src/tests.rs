@@ -189,7 +189,8 @@ fn each_unmet_expectation_has_a_message() {
         ("events_max=3", "the run stopped at the limit of 3 events (`events_max`)"),
         (
             "steps.3.do={\"loss\": {\"rate\": \"100%\"}}",
-            "the fault `loss` of `steps[3]` did not take effect",
+            "the fault `loss` of `steps[3]` did not take effect; if the step is optional, add \
+             `\"may_miss\": true` to it",
         ),
     ];
     for (words, expected) in cases {
@@ -274,7 +275,8 @@ fn unsupported_corruption_does_not_take_effect() {
     let fault = r#"{"corrupt": {"rate": "100%", "mode": "mutate"}}"#;
     let scenario = small().with_sets(&[&format!("steps.3.do={fault}")]).unwrap();
     let unmet = run_once(&scenario, None, 42).unmet();
-    assert!(unmet.contains(&"the fault `corrupt` of `steps[3]` did not take effect".to_owned()));
+    let idle = "the fault `corrupt` of `steps[3]` did not take effect";
+    assert!(unmet.iter().any(|why| why.starts_with(idle)), "{unmet:?}");
 }
 
 #[test]

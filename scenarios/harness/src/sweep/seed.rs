@@ -185,7 +185,7 @@ fn breach(
     let cause = if is_accepted {
         None
     } else if let Some(setting) = &finding.setting {
-        let acceptance = expectation.can_accept(invariant).then(|| acceptance_sentence(invariant));
+        let acceptance = expectation.can_accept(invariant).then(|| acceptance_sentence(findings));
         let clauses: Vec<String> = [setting.clone()].into_iter().chain(acceptance).collect();
         Some(Cause::Setting(clauses.join("; ")))
     } else {

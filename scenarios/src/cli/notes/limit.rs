@@ -1,6 +1,6 @@
 //! The value of `events_max` with which a run reaches its end.
 
-use partitura::internal::run::{Randomized, prepare, run};
+use partitura::internal::run::{Randomized, Run, prepare, run};
 use sim_engine::{Outcome, Recording, Stopped};
 
 /// The most events that are simulated only to count them: a few seconds in an optimized build.
@@ -67,7 +67,12 @@ fn trial(system: &Randomized, seed: u64) -> Option<Outcome> {
     }
     let longer = scenario.clone().with_sets(&[format!("events_max={TRIAL_MAX}")]).ok()?;
     let prepared = prepare(&longer, &prepared.system, prepared.mutant.map(|mutant| mutant.0));
-    Some(run(&prepared.ok()?, seed, Recording::Nothing).outcome)
+    let Run { mut outcome, trace, .. } = run(&prepared.ok()?, seed, Recording::Nothing);
+
+    // The same limit applies to the epilogue.
+    let of_epilogue = trace.epilogue().map_or(0, |notes| notes.events - outcome.events);
+    outcome.events = outcome.events.max(of_epilogue);
+    Some(outcome)
 }
 
 /// The events of the whole run, if it continues as it has begun.

@@ -155,5 +155,5 @@ fn set_changes_the_expectation_in_force() {
         assert_result(&folder, &words, 1, "expected 0");
     }
     let words = r#"raft-chaos --randomize --set expect.measurements={"messages":0}"#;
-    assert_result(&folder, words, 0, "its own workload: `expect.measurements`");
+    assert_result(&folder, words, 1, "expected 0");
 }

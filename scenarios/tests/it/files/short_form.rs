@@ -184,7 +184,7 @@ fn a_failure_file_has_the_long_form() {
     let name = folder.names("out/failures").into_iter().find(|it| it.contains(".json")).unwrap();
     let text = std::fs::read_to_string(folder.0.join("out/failures").join(name)).unwrap();
     let run = &text.parse::<Value>().unwrap()["run"];
-    assert_eq!(parsed(&run.to_string()).value(), run);
+    assert_eq!(parsed(&run.to_string()).without_epilogue().value(), run);
 }
 
 #[test]

@@ -195,7 +195,7 @@ fn progress_is_required_only_of_a_majority_that_has_promised_it() {
     let folder = with_fixed_leader();
     let run = "stages/2-replication.json@three-of-five --set expect={}";
     for change in ["config.majority_suffices=false", "nodes.0.count=2"] {
-        assert_result(&folder, &format!("{run} --set {change}"), 0, "catch-up: n1 is down");
+        assert_result(&folder, &format!("{run} --set {change}"), 3, "catch-up: n1 is down");
     }
 }
 

@@ -52,6 +52,13 @@ fn scenario_files_have_the_results_of_their_release() {
             let violated = results.filter(|result| result.violation.is_some());
             let violated: Vec<&str> = violated.map(|result| result.name).collect();
             assert_eq!(violated, recorded.violated, "{argument}");
+
+            // Since 0.2.0, a wide search draws less for these protocols, so their runs differ.
+            let is_narrowed =
+                ["elasticsearch", "lease", "primary-backup"].contains(&prepared.protocol);
+            if argument.contains("/templates/") && is_narrowed {
+                continue;
+            }
             let counts = run.outcome.history.counts();
             let counts =
                 json!({"ok": counts.ok, "failed": counts.failed, "unknown": counts.unknown});

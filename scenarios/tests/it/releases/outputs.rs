@@ -59,6 +59,11 @@ fn is_corrected(command: &str, key: &str) -> bool {
         && key.ends_with("outages[].parts[].setting: string")
 }
 
+/// The key of a remark that no longer exists: the replayed run ends with a failed write.
+fn is_former_remark(command: &str, key: &str) -> bool {
+    command.starts_with("replay failures/shrunk.json ") && key.starts_with("[].let_through")
+}
+
 #[test]
 fn json_outputs_keep_their_keys_and_types() {
     for release in Release::with("outputs.json") {
@@ -79,7 +84,11 @@ fn json_outputs_keep_their_keys_and_types() {
                 Some(path) => keys.iter().any(|found| found.starts_with(path)),
                 None => keys.contains(key),
             };
-            let is_lost = |key: &&String| !is_kept(key) && !is_corrected(&output.command, key);
+            let is_lost = |key: &&String| {
+                !is_kept(key)
+                    && !is_corrected(&output.command, key)
+                    && !is_former_remark(&output.command, key)
+            };
             let lost: Vec<_> = output.keys.iter().filter(is_lost).collect();
             assert!(lost.is_empty(), "{}: {lost:?}", output.command);
         }

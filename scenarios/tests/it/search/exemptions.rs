@@ -237,7 +237,7 @@ fn an_initial_write_belongs_to_the_group_of_its_key() {
 fn an_unapplied_configuration_without_a_possible_winner_suspends_liveness() {
     let folder = Folder::new("exemptions-etcd");
     folder.file("s.json", &read("../docs/findings/raft-no-leader.json").to_string());
-    assert_result(&folder, "s.json", 0, "no server can win an election");
+    assert_result(&folder, "s.json", 3, "no server can win an election");
 }
 
 #[test]
@@ -269,7 +269,7 @@ fn all_exemptions_include_quorums_without_overlap() {
 fn cluster_views_need_not_converge_if_pongs_are_too_slow() {
     let words =
         "redis-cluster-chaos --set network.delay=400ms --set config.cluster.node_timeout=1s";
-    assert_result(&Folder::new("exemptions-pongs"), words, 3, "a round trip can take 800 ms");
+    assert_result(&Folder::new("exemptions-pongs"), words, 1, "a round trip can take 800 ms");
 }
 
 #[test]

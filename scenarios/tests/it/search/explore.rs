@@ -112,7 +112,9 @@ fn a_search_that_cannot_finish_is_refused_with_its_estimate() {
 fn a_search_is_green_only_if_it_has_judged_what_the_scenario_requires() {
     let folder = folder();
     let search = |expect: &str| format!("explore election.json --set expect={expect}");
-    let unjudged = search(r#"{"holds":["election-liveness"]}"#);
+    let liveness = search(r#"{"holds":["election-liveness"]}"#);
+    assert_result(&folder, &liveness, 0, "no violation");
+    let unjudged = format!("{liveness} --set epilogue=null");
     assert_result(&folder, &unjudged, 3, "1 fault, but none has checked `election-liveness`");
     let absent = search(r#"{"violates":["log-matching"]}"#);
     assert_result(&folder, &absent, 1, "but none has the expected violation of `log-matching`");

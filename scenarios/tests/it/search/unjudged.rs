@@ -46,14 +46,17 @@ fn a_liveness_bug_is_violated_however_short_the_time_limit_is() {
 fn a_failure_without_a_worst_case_has_its_reason_and_a_change_that_suffices() {
     let mut scenario = restart_of_all("1s");
     scenario["network"] = json!({"delay": "400ms"});
+    assert_result(&folder_with(&scenario), "orders.json", 1, "also stuck without any fault");
+
+    scenario["expect"]["may-violate"] = json!(["operations-succeed"]);
     assert_advice_suffices(&scenario, "but the minimum election timeout is");
     assert_result(&folder_with(&scenario), "orders.json", 3, "? undecided `election-liveness`");
 }
 
 #[test]
-fn a_system_that_never_serves_is_undecided() {
+fn a_system_that_never_serves_fails() {
     let words = "sweep orders.json --seeds 20 --set network.delay=400ms";
-    assert_result(&folder_with(&orders()), words, 3, "no operation succeeded in any seed");
+    assert_result(&folder_with(&orders()), words, 1, "also stuck without any fault");
 }
 
 #[test]
@@ -68,10 +71,12 @@ fn blocking_without_a_fault_is_no_known_limit() {
 }
 
 #[test]
-fn a_sweep_without_a_time_limit_says_that_recovery_was_not_checked() {
-    let words =
-        r#"sweep zab-chaos --seeds 3 --set chaos.within=null --set expect={"exemptions":true}"#;
-    assert_result(&Folder::new("unjudged"), words, 0, "recovery was not checked");
+fn the_epilogue_checks_the_recovery_of_a_sweep_without_a_time_limit() {
+    let words = "sweep txn2-chaos --seeds 40 --set chaos.within=null --set expect.holds=all";
+    assert_result(&Folder::new("unjudged"), words, 0, "passed");
+
+    let with_bug = format!("{words} --mutant never-ask");
+    assert_result(&Folder::new("unjudged"), &with_bug, 1, "`termination` was violated");
 }
 
 #[test]
@@ -114,6 +119,7 @@ fn a_sweep_that_judges_nothing_is_undecided() {
     let mut scenario = orders();
     scenario.as_object_mut().unwrap().retain(|key, _| key != "chaos" && key != "workload");
     scenario["duration"] = json!("1ms");
+    scenario["epilogue"] = Value::Null;
     assert_result(&folder_with(&scenario), "test orders.json", 3, "no invariant was checked");
 }
 

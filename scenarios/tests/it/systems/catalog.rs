@@ -33,7 +33,8 @@ fn every_scenario_meets_its_expectation_at_other_seeds() {
 }
 
 /// Their settings allow no progress. That is no violation, and no pass either.
-const NEVER_RECOVER: [&str; 3] = [
+const NEVER_RECOVER: [&str; 4] = [
+    "raft-member-outruns-the-candidates.json",
     "multi-raft-slow-disk-deposes-leader.json",
     "quorum-client-gives-up-early.json",
     "raft-client-gives-up-too-early.json",

@@ -248,7 +248,7 @@ fn rounds_shorter_than_a_reply_delay_the_termination_of_three_phase_commit() {
 #[test]
 fn member_with_an_old_configuration_can_outrun_the_candidates_of_etcd() {
     let folder = with_regression("raft-member-outruns-the-candidates");
-    assert_result(&folder, "s.json --format json", 0, "n5 has old members and keeps the voters");
+    assert_result(&folder, "s.json --format json", 3, "n5 has old members and keeps the voters");
 }
 
 #[test]
@@ -259,7 +259,7 @@ fn timeouts_in_ticks_that_cannot_decide_an_election_are_named() {
     ];
     // Both bounds are in different ticks, but only the lower one can be drawn.
     let config = json!({"tick": "20ms", "election_timeout": {"min": "150ms", "max": "160ms"}});
-    assert_result(&with_raft(&config, &steps), "s.json", 0, "the same number of ticks");
+    assert_result(&with_raft(&config, &steps), "s.json", 3, "the same number of ticks");
 }
 
 #[test]

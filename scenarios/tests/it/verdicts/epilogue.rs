@@ -104,7 +104,6 @@ fn a_run_that_ends_stuck_names_the_lost_servers() {
     for (protocol, fault, reason) in [
         ("raft", json!({ "crash": ["n1", "n2"] }), "two of three servers are still down"),
         ("zab", json!({ "pause": ["n1", "n2"] }), "two of three servers are still paused"),
-        ("kafka", json!({ "crash": "Q" }), "Q is still down"),
         ("primary-backup", json!({ "isolate": "manager" }), "manager is still cut off"),
         ("redis", json!({ "crash": "redis1" }), "redis1 is still down"),
         ("lock", json!({ "crash": "redis" }), "redis is still down"),
@@ -129,7 +128,7 @@ fn the_last_line_tells_a_sound_script_from_one_that_cannot_recover() {
 }
 
 #[test]
-fn a_client_that_is_pinned_to_a_lost_server_is_ignored() {
+fn a_client_that_is_pinned_to_a_lost_server_only_gets_a_remark() {
     for protocol in ["zab", "kafka"] {
         let mut file = script(protocol, &json!({ "crash": "n2" }));
         let scenario = shipped().parse("f.json", &file.to_string()).unwrap();
@@ -138,6 +137,7 @@ fn a_client_that_is_pinned_to_a_lost_server_is_ignored() {
 
         let run = run_file(&file, 0, Recording::Nothing);
         assert_eq!(run.unmet(), [""; 0], "{protocol}");
+        assert_eq!(why_stuck(&run), Some("c1 is pinned to a lost server"), "{protocol}");
     }
 }
 

@@ -135,8 +135,10 @@ fn a_search_fails_for_each_false_field() {
             let accepts_limit = command.contains("--randomize")
                 && file["expect"]["exemptions"] == false
                 && text.contains("known limit");
+            // What has to happen only needs one seed, and a search adds faults to this one.
+            let is_missed = command.starts_with("run") && text.contains("a missed expectation");
             assert!(
-                code == 1 || (code == 0 && accepts_limit),
+                code == 1 || (code == 0 && (accepts_limit || is_missed)),
                 "{command}, {field}: {code}: {text}"
             );
         }

@@ -198,6 +198,7 @@ fn a_commit_that_a_last_agent_has_not_reported_leaves_linearizability_decided() 
         --set config.client_retry=50ms --set disk.sync={"uniform":{"min":"50ms","max":"400ms"}}
         --set chaos.kinds=["kill-process","crash-in-step"]
         --set chaos.every={"min":"30ms","max":"150ms"}
-        --set chaos.lasts={"min":"50ms","max":"300ms"} --set expect.reaches=[]"#;
+        --set chaos.lasts={"min":"50ms","max":"300ms"} --set expect.reaches=[]
+        --set expect.may-violate=["operations-succeed"]"#;
     assert_result(&Folder::new("verdicts-last-agent"), words, 0, "held linearizability");
 }

@@ -56,6 +56,50 @@ fn a_stuck_run_fails_only_if_the_system_is_meant_to_survive_its_loss() {
 }
 
 #[test]
+fn the_verdict_does_not_depend_on_the_name_of_the_lost_leader() {
+    let file = |method| {
+        json!({
+            "protocol": "hdfs", "config": { "fencing_method": method },
+            "steps": [write_at("5s"), { "at": "10s", "do": { "crash": "leader" } }],
+        })
+    };
+    let sweep = "sweep f.json --seeds 10";
+
+    assert_result(&folder_with(&file("sshfence")), sweep, 1, "violated in 10 of 10 seeds");
+    assert_result(&folder_with(&file("shell-true")), sweep, 0, "passed");
+}
+
+#[test]
+fn a_long_timeout_is_not_taken_for_a_stuck_deployment() {
+    let file = |timeout| {
+        json!({
+            "protocol": "primary-backup", "config": { "wait_count": 2, "ack_timeout": timeout },
+            "steps": [write_at("1s"), { "at": "2s", "do": { "crash": "n3" } }],
+        })
+    };
+
+    assert_verdict(&file(json!("10s")), 0, "passed");
+    assert_verdict(&file(Value::Null), 1, "wait_count");
+}
+
+#[test]
+fn the_epilogue_uses_the_keys_of_the_script() {
+    let file = |factor| {
+        let writes = ["d", "e", "f"]
+            .map(|key| json!({ "at": "2s", "do": { "write": { "key": key, "value": 1 } } }));
+        let crash = json!({ "at": "4s", "do": { "crash": "n2" } });
+        json!({
+            "protocol": "kafka", "config": { "replication.factor": factor, "num.partitions": 3 },
+            "steps": [writes[0], writes[1], writes[2], crash], "expect": { "exemptions": true },
+        })
+    };
+    let sweep = "sweep f.json --seeds 10";
+
+    assert_result(&folder_with(&file(1)), sweep, 1, "`operations-succeed` was violated");
+    assert_result(&folder_with(&file(3)), sweep, 0, "passed");
+}
+
+#[test]
 fn neither_the_long_form_nor_a_leftover_fault_hides_a_bug() {
     let sound = json!({
         "systems": [{ "protocol": "raft" }], "duration": "4s",
@@ -160,10 +204,7 @@ fn a_recovery_that_no_run_could_check_is_undecided() {
 
 #[test]
 fn an_idle_node_may_be_paused_or_isolated_but_a_rule_must_match() {
-    let file = |fault| {
-        let step = json!({ "at": "2s", "do": fault, "lasts": "500ms" });
-        json!({ "protocol": "quorum", "steps": [write_at("1s"), step] })
-    };
+    let file = |fault| json!({ "protocol": "quorum", "steps": [write_at("1s"), { "at": "2s", "do": fault }] });
 
     assert_verdict(&file(json!({ "pause": "n2" })), 0, "passed");
     assert_verdict(&file(json!({ "isolate": "n2" })), 0, "passed");

@@ -84,7 +84,12 @@ fn a_workload_that_never_succeeds_does_not_pass() {
     let file = r#"{"protocol": "redis-cluster", "workload": {"mix": {"write": 1}},
                    "config": {"min-replicas-to-write": 2}, "chaos": "delay"}"#;
     folder.file("file.json", file);
-    assert_result(&folder, "sweep file.json --seeds 2", 3, "a master can have at most 1");
+    assert_result(
+        &folder,
+        "sweep file.json --seeds 2",
+        1,
+        "the `min_replicas_to_write` setting causes this",
+    );
 }
 
 #[test]

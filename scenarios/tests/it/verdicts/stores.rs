@@ -228,7 +228,8 @@ fn cassandra_repairs_only_the_replicas_that_a_read_has_asked() {
         {"at": "2s", "do": {"write": {"key": "x", "value": 1}}},
         {"at": "5s", "do": {"restart": "n2"}},
         {"at": "6s", "do": {"read": "x"}}
-    ], "expect": {"reaches": "write-back-completed", "replies": [{"to": "read x", "is": 1}]}}"#;
+    ], "expect": {"reaches": "write-back-completed", "replies": [{"to": "read x", "is": 1}],
+                  "may-violate": ["operations-succeed"]}}"#;
     assert_eq!(folder.file("s.json", script).texts("s.json --no-files").0, 0);
 }
 

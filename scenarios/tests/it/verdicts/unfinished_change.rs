@@ -42,8 +42,8 @@ fn raft_only_has_to_recover_in_a_configuration_that_has_reached_the_servers() {
         |at| folder(2, &[change("1s", "demote", "n1"), isolate(at, "n1"), recover("2s", &["n2"])]);
 
     let missed = with_cut_at("1s");
-    assert_result(&missed, "s.json", 0, &format!("election-liveness: n2 {NOT_ELECTABLE}"));
-    assert_result(&missed, "s.json --lang zh", 0, "n2 的配置不同");
+    assert_result(&missed, "s.json", 3, &format!("election-liveness: n2 {NOT_ELECTABLE}"));
+    assert_result(&missed, "s.json --lang zh", 3, "n2 的配置不同");
     assert_result(&missed, "test s.json --seeds 20", 3, "1 undecided");
 
     assert_result(&with_cut_at("1500ms"), "test s.json --seeds 20", 0, "1 passed");
@@ -58,7 +58,7 @@ fn a_missed_configuration_hides_no_bug_if_a_server_can_be_elected() {
     assert_result(&folder, "test s.json --seeds 20", 0, "1 passed");
 
     let with_bug = "sweep s.json --seeds 20 --mutant candidate-gives-up";
-    assert_result(&folder, with_bug, 1, "`election-liveness` was violated in 100 of 100 seeds");
+    assert_result(&folder, with_bug, 1, "`election-liveness` was violated in 20 of 20 seeds");
 }
 
 /// n3 has a majority in its own configuration, but it needs the vote of n2, whose log is longer.
@@ -115,8 +115,13 @@ fn a_voter_with_an_old_configuration_can_delay_an_election() {
         assert_result(&folder, &with_bug, 1, "`election-liveness` was violated");
     }
 
-    // With such similar timeouts, there's no worst case, so a bug leaves the run undecided.
+    // With such similar timeouts, there's no worst case, so only the check at the end finds a bug.
     let narrow = "sweep s.json --seeds 20 --set config.election_timeout=150ms..151ms";
     assert_result(&folder, narrow, 0, "recovered late");
-    assert_result(&folder, &format!("{narrow} --mutant candidate-gives-up"), 3, "can outrun");
+    assert_result(
+        &folder,
+        &format!("{narrow} --mutant candidate-gives-up"),
+        1,
+        "`operations-succeed`",
+    );
 }

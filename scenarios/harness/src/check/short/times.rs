@@ -18,6 +18,8 @@ const BUSY_TIMES: u64 = 2;
 const OPERATIONS: u64 = 25;
 /// The commands that a protocol without clients gets during its random faults.
 const COMMANDS: u64 = 8;
+/// With more keys, an epilogue would have too few operations on each.
+const EPILOGUE_KEYS_MAX: usize = 6;
 
 /// Fills in the times, and the work that depends on them.
 pub(super) fn assume(registry: &Registry, document: &mut Document, deployments: &[&Deployment]) {
@@ -77,13 +79,29 @@ fn assume_epilogue(document: &mut Document, deployments: &[&Deployment], settlin
         .iter()
         .all(|other| other.name().is_some() && other.workload["mix"] == first.workload["mix"]);
     let duration = length(&document.value["epilogue"]["duration"]);
-    let Some(usual) = usual_workload(first, duration).filter(|_| is_shared) else { return };
+    let Some(mut usual) = usual_workload(first, duration).filter(|_| is_shared) else { return };
+    if let Some(Value::Array(keys)) = usual.get_mut("keys") {
+        add_own_keys(&document.value, keys);
+    }
 
     let path = path.key("workload");
     document.assume_if_missing(&path, json!({}));
     if document.value["epilogue"]["workload"].is_object() {
         for (field, value) in usual {
             document.assume_if_missing(&path.key(&field), value);
+        }
+    }
+}
+
+/// Adds some of the keys that a file uses, because their shard may be the one that it has lost.
+fn add_own_keys(file: &Value, keys: &mut Vec<Value>) {
+    let entries = |field: &str| file[field].as_array().into_iter().flatten();
+    let written = entries("steps").map(|step| &step["do"]["client"]["operation"]["write"]["key"]);
+    let of_workloads = entries("workload").filter_map(|load| load["keys"].as_array()).flatten();
+
+    for key in written.chain(of_workloads).filter(|key| key.is_string()) {
+        if keys.len() < EPILOGUE_KEYS_MAX && !keys.contains(key) {
+            keys.push(key.clone());
         }
     }
 }

@@ -205,11 +205,13 @@ pub(in crate::run) fn unserved_at_end(
         }
     }
 
-    // Failures in the first half are part of the recovery. One request that hangs is enough.
-    let half = Duration::nanos(period.end.since(period.start).as_nanos() / 2);
+    // Failures in the first half are part of the recovery. One request that hangs is enough, and a
+    // slow client may only get to its first request of a kind late.
+    let share = |parts: u64| Duration::nanos(period.end.since(period.start).as_nanos() / parts);
     let is_stuck = |series: &Series| {
-        let is_long = series.since.is_some_and(|since| series.until.since(since) >= half);
-        series.until > period.start + half && (is_long || series.failures >= FAILURES_MIN)
+        let patience = if series.follows_success { share(2) } else { share(8) };
+        let is_long = series.since.is_some_and(|since| series.until.since(since) >= patience);
+        series.until > period.start + share(2) && (is_long || series.failures >= FAILURES_MIN)
     };
     all.into_values().filter(is_stuck).collect()
 }

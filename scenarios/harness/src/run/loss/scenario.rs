@@ -185,7 +185,13 @@ pub(super) fn workloads(scenario: &Scenario, system: usize) -> Vec<Value> {
     });
 
     if workloads.is_empty() || (steps_write && workloads.iter().all(only_reads)) {
-        workloads.extend(scenario.usual_workload(system));
+        // The epilogue also has the keys that the steps write.
+        let keys = &scenario.value()["epilogue"]["workload"]["keys"];
+        let mut usual = scenario.usual_workload(system);
+        if let Some(usual) = usual.as_mut().filter(|_| keys.is_array()) {
+            usual["keys"] = keys.clone();
+        }
+        workloads.extend(usual);
     }
     workloads
 }

@@ -9,8 +9,8 @@ use std::sync::{Mutex, PoisonError};
 
 use serde_json::Value;
 use sim_engine::{
-    EventId, History, Instant, InvariantResult, NodeId, Operation, OperationRecord, Outcome,
-    RunEnd, ViolationRecord,
+    Duration, EventId, History, Instant, InvariantResult, NodeId, Operation, OperationRecord,
+    Outcome, RunEnd, ViolationRecord,
 };
 
 use super::scenario::{Deployment, file_after_loss, starts, workloads};
@@ -21,10 +21,13 @@ use crate::document::Problem;
 use crate::run::judge::unserved::{STUCK, Series, unserved_at_end};
 use crate::run::prepared::{Prepared, prepare};
 
-/// The second run doesn't depend on the seed of the first, so that all seeds can share it.
-const SEED: u64 = 0;
+/// The second run doesn't depend on the seed of the first, so that all seeds can share it. A lost
+/// server may only matter as the leader, so that run tries this many seeds of its own.
+const SEEDS: u64 = 12;
 /// The settling times at the end of the second run in which its clients must be served.
 const JUDGED_TIMES: u64 = 2;
+/// A longer duration in the settings is no timeout that clients would wait for.
+const TIMEOUT_MAX: Duration = Duration::secs(1_800);
 
 /// The property of a registry that a dead instance leaves its lists.
 const DEAD_REMOVED: &str = "dead-instances-removed";
@@ -66,7 +69,7 @@ impl Prepared {
         }
 
         let history = end.history.as_ref().unwrap_or(&outcome.history);
-        let mut unserved = unserved_at_end(self.refusals, history, &end.period);
+        let unserved = unserved_at_end(self.refusals, history, &end.period);
         if unserved.is_empty() {
             return self.why_stuck_without_requests(check, outcome, end).map(Stuck::Excused);
         }
@@ -74,11 +77,15 @@ impl Prepared {
         let nodes = check.nodes();
         let lost = check.lost(&nodes, end);
         let is_due = |series: &Series| {
-            !is_pinned(&nodes[series.client.index()], &lost)
+            let client = &nodes[series.client.index()];
+            !is_pinned(client, &lost)
                 && (series.are_reads || !only_reads(&outcome.history, series.client))
         };
-        unserved.retain(is_due);
-        unserved.first()?;
+        if !unserved.iter().any(is_due) {
+            let mut clients = unserved.iter().map(|series| &nodes[series.client.index()]);
+            let pinned = clients.find(|client| is_pinned(client, &lost))?;
+            return Some(Stuck::Excused(format!("{} is pinned to a lost server", pinned.name)));
+        }
 
         // Drawn settings may be too weak on purpose.
         if self.expectation.scope.draws_settings() && !self.expectation.is_in_holds(STUCK) {
@@ -92,7 +99,9 @@ impl Prepared {
         let second = check.second_run(self, &lost);
         let series = second.as_ref().and_then(|run| run.unserved.iter().find(|it| is_due(it)));
         let (Some(second), Some(series)) = (&second, series) else {
-            return Some(Stuck::Excused("earlier faults or commands did lasting harm".to_owned()));
+            let of_protocol = self.why_suspended(outcome);
+            let why = of_protocol.unwrap_or_else(|| "a fresh deployment would recover".to_owned());
+            return Some(Stuck::Excused(why));
         };
 
         let requests = if series.are_reads { "reads" } else { "writes" };
@@ -184,15 +193,11 @@ impl EndCheck {
 
     fn second_run(&self, first: &Prepared, lost: &[String]) -> Option<SecondRun> {
         let mut known = self.second_runs.lock().unwrap_or_else(PoisonError::into_inner);
-        let run = || self.try_second_run(first, lost).expect("it has the parts of a valid file");
+        let run = || self.try_seeds(first, lost).expect("it has the parts of a valid file");
         known.entry(lost.to_vec()).or_insert_with(run).clone()
     }
 
-    fn try_second_run(
-        &self,
-        first: &Prepared,
-        lost: &[String],
-    ) -> Result<Option<SecondRun>, Problem> {
+    fn try_seeds(&self, first: &Prepared, lost: &[String]) -> Result<Option<SecondRun>, Problem> {
         let (scenario, system) = (&self.scenario, first.system.as_str());
         if workloads(scenario, self.system).is_empty() {
             return Ok(None);
@@ -200,24 +205,44 @@ impl EndCheck {
 
         // A seed of a search has its own workload, so start from the file.
         let prepared = prepare(scenario, system, first.mutant.map(|mutant| mutant.0))?;
-        let within = scenario.settling_time(self.system).times(JUDGED_TIMES);
+        let timeout = longest_timeout(&scenario.value()["systems"][self.system]["config"]);
+        let within = scenario.settling_time(self.system).max(timeout).times(JUDGED_TIMES);
         let failure = Loss { name: lost.join(", "), servers: lost.to_vec() };
-        let file =
-            file_after_loss(scenario, &prepared, (&failure, Deployment::Declared), within, SEED)?;
+        let nodes = self.nodes();
 
-        let trial = Trial { scenario, system, seed: SEED, within };
-        let outcome = trial.outcome(&file)?;
-        let until = outcome.simulated.as_nanos();
-        let period = Instant::from_nanos(until.saturating_sub(within.as_nanos()))
-            ..Instant::from_nanos(until);
+        let seeds = if lost.is_empty() { 1 } else { SEEDS };
+        for seed in 0..seeds {
+            let declared = (&failure, Deployment::Declared);
+            let file = file_after_loss(scenario, &prepared, declared, within, seed)?;
+            let trial = Trial { scenario, system, seed, within };
+            let outcome = trial.outcome(&file)?;
 
-        let mut unserved = unserved_at_end(first.refusals, &outcome.history, &period);
-        unserved.retain(|series| !series.follows_success);
-        if unserved.is_empty() {
-            return Ok(None);
+            let until = outcome.simulated.as_nanos();
+            let from = until.saturating_sub(within.as_nanos());
+            let period = Instant::from_nanos(from)..Instant::from_nanos(until);
+            let mut unserved = unserved_at_end(first.refusals, &outcome.history, &period);
+            unserved
+                .retain(|it| !it.follows_success && !is_pinned(&nodes[it.client.index()], lost));
+            if !unserved.is_empty() {
+                let causes = trial.longest_outage(&file, lost, wait_of)?.causes;
+                return Ok(Some(SecondRun { unserved, causes }));
+            }
         }
-        Ok(Some(SecondRun { unserved, causes: trial.longest_outage(&file, lost, wait_of)?.causes }))
+        Ok(None)
     }
+}
+
+/// The longest timeout among some settings. A recovery may rightly have to wait for it.
+fn longest_timeout(config: &Value) -> Duration {
+    let longest = match config.as_object() {
+        Some(settings) => settings.values().map(longest_timeout).max(),
+        None => duration_of(config).filter(|time| *time <= TIMEOUT_MAX),
+    };
+    longest.unwrap_or_default()
+}
+
+fn duration_of(setting: &Value) -> Option<Duration> {
+    setting.as_str()?.parse().ok()
 }
 
 fn violation_of<'o>(outcome: &'o Outcome, invariant: &str) -> Option<&'o ViolationRecord> {
@@ -230,7 +255,12 @@ fn is_pinned(client: &NodeFile<'_>, lost: &[String]) -> bool {
     let is_lost = |server: &Value| lost.iter().any(|name| server == name);
     let reads_from_lost =
         settings["reads_from"].as_array().is_some_and(|all| all.iter().any(is_lost));
-    reads_from_lost || (settings["keeps_contact"] == true && is_lost(&settings["contact"]))
+
+    // A client that gives up before it would retry never tries another server.
+    let times = duration_of(&settings["retry"]).zip(duration_of(&settings["give_up"]));
+    let never_retries = times.is_some_and(|(retry, give_up)| retry >= give_up);
+    let keeps_contact = settings["keeps_contact"] == true || never_retries;
+    reads_from_lost || (keeps_contact && is_lost(&settings["contact"]))
 }
 
 /// True for a client that has only read while others have written, such as one of a replica.
