@@ -134,7 +134,8 @@ impl<N: Node> Simulation<N> {
 
     fn outcome(&mut self, measured_until: Instant, leaders: &LeaderTimes) -> Outcome {
         self.note_unsent_requests();
-        let (steps_not_executed, steps_without_effect) = self.plan.missed_and_idle();
+        let (steps_not_executed, mut steps_without_effect) = self.plan.missed_and_idle();
+        steps_without_effect.extend(self.network.unmatched.iter().map(|(step, _)| *step));
         let mut messages = self.messages;
         messages.in_flight = u64::try_from(self.mail.len()).unwrap_or(u64::MAX);
         let simulated = simulated(self.stopped, self.now, self.until);

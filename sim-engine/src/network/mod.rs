@@ -94,6 +94,8 @@ pub(crate) struct Network {
     room_rng: RoomRng,
     /// The directives for messages, newest first.
     pub(crate) filters: Vec<Filter>,
+    /// The steps whose filter must match a message, but has not yet done so.
+    pub(crate) unmatched: Vec<(u32, Filter)>,
     rng: Vec<Rng>,
     segment_rng: SegmentRng,
     /// True while messages are only delayed.
@@ -123,6 +125,7 @@ impl Network {
             rooms: None,
             room_rng: RoomRng::default(),
             filters: Vec::new(),
+            unmatched: Vec::new(),
             rng,
             segment_rng: SegmentRng::default(),
             is_unimpaired: true,
@@ -239,6 +242,7 @@ impl Network {
     fn filtered(&mut self, from: NodeId, to: NodeId, kind: &str) -> Option<FilterAction> {
         let index = self.filters.iter().position(|filter| filter.matches(from, to, kind))?;
         let action = self.filters[index].action;
+        self.unmatched.retain(|(_, filter)| !filter.matches(from, to, kind));
         if self.filters[index].use_up() {
             self.filters.remove(index);
             self.update_flags();

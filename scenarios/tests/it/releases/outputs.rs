@@ -59,9 +59,12 @@ fn is_corrected(command: &str, key: &str) -> bool {
         && key.ends_with("outages[].parts[].setting: string")
 }
 
-/// The key of a remark that no longer exists: the replayed run ends with a failed write.
+/// The key of a remark that no longer exists: these runs end with a failed write, which used to
+/// count as an unserved client.
 fn is_former_remark(command: &str, key: &str) -> bool {
-    command.starts_with("replay failures/shrunk.json ") && key.starts_with("[].let_through")
+    let with_failed_write = ["replay failures/shrunk.json ", "explore explore.json "];
+    with_failed_write.iter().any(|start| command.starts_with(start))
+        && key.starts_with("[].let_through")
 }
 
 #[test]

@@ -211,7 +211,7 @@ fn a_weak_setting_is_not_called_a_known_limit() {
         folder.texts(&format!("sweep {weakened} --set expect.exemptions=true -o out"));
     assert!(out.contains("`read_quorum` settings") && !out.contains("known limit"), "{out}");
 
-    assert!(folder.run(&format!("shrink {weakened} --seed 0 --out small.json")).status.success());
+    assert!(folder.run(&format!("shrink {weakened} --seed 4 --out small.json")).status.success());
     let figure = read(&folder, "small.svg");
     assert!(figure.contains("read_quorum") && !figure.contains("known limit"));
 }

@@ -85,12 +85,12 @@ fn a_long_timeout_is_not_taken_for_a_stuck_deployment() {
 #[test]
 fn the_epilogue_uses_the_keys_of_the_script() {
     let file = |factor| {
-        let writes = ["d", "e", "f"]
+        let writes = ["g", "h", "k", "z"]
             .map(|key| json!({ "at": "2s", "do": { "write": { "key": key, "value": 1 } } }));
         let crash = json!({ "at": "4s", "do": { "crash": "n2" } });
         json!({
             "protocol": "kafka", "config": { "replication.factor": factor, "num.partitions": 3 },
-            "steps": [writes[0], writes[1], writes[2], crash], "expect": { "exemptions": true },
+            "steps": [writes[0], writes[1], writes[2], writes[3], crash], "expect": { "exemptions": true },
         })
     };
     let sweep = "sweep f.json --seeds 10";
@@ -107,6 +107,7 @@ fn neither_the_long_form_nor_a_leftover_fault_hides_a_bug() {
         "steps": [
             write_at("1s"),
             { "at": "1500ms", "do": { "delay": "20ms" } },
+            { "at": "1500ms", "do": { "drop": { "kind": "PreVote" } }, "may_miss": true },
             { "at": "2s", "do": { "crash": "leader" } },
         ],
     });

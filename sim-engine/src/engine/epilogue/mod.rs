@@ -104,6 +104,7 @@ impl<N: Node> Simulation<N> {
             self.add_network_fault(cut, cause);
         }
 
+        self.end_filters();
         self.plan.lost = Some(lost);
         self.invariants.begin_epilogue(&properties);
         self.recover(&Recover { nodes: core, within: Some(length) }, cause);

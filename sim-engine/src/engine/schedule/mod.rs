@@ -184,6 +184,7 @@ impl<N: Node> Simulation<N> {
         }
         if is_first {
             self.note_requests(step_index, &step);
+            self.note_filter(step_index, &step);
         }
         if (changed == 0 || no_node_is_bound)
             && !step.may_miss
@@ -204,6 +205,16 @@ impl<N: Node> Simulation<N> {
         self.view_all(event);
         if !self.repeat_step(step_index, &step) {
             self.schedule_following(step_index + 1);
+        }
+    }
+
+    /// Records the filter that a step has just added, if it must stop a message.
+    fn note_filter(&mut self, step_index: u32, step: &Step<N::Admin>) {
+        if let Action::Direct(rule) = &step.action
+            && rule.action != FilterAction::Deliver
+            && !step.may_miss
+        {
+            self.network.unmatched.push((step_index, self.network.filters[0].clone()));
         }
     }
 
@@ -338,6 +349,12 @@ impl<N: Node> Simulation<N> {
         self.network.filters.insert(0, filter);
         self.network.update_flags();
         1
+    }
+
+    /// Delivers all held messages, and stops holding or dropping any.
+    pub(super) fn end_filters(&mut self) {
+        self.network.filters.clear();
+        self.release_held(&Release { kind: None, from: None, to: None, count: None, drop: false });
     }
 
     fn release_held(&mut self, release: &Release) -> u64 {

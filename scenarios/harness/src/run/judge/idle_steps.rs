@@ -43,6 +43,8 @@ pub(super) fn judge_steps(
         } else if line.kind == "wipe-disk" {
             "had no effect: the node was running or its disk was empty; to erase a disk, `crash` \
              its node first"
+        } else if matches!(line.kind, "drop" | "hold") {
+            &format!("had no effect: no message matched it; {MAY_MISS}")
         } else {
             "had no effect"
         };
