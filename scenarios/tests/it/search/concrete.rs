@@ -2,7 +2,7 @@
 
 use scenarios::registry::shipped;
 use scenarios::{Prepared, Scenario, concrete, prepare, run};
-use sim_engine::{ChaosKind, Recording};
+use sim_engine::{ChaosKind, Recording, Outcome};
 
 fn written(scenario: &Scenario, system: &Prepared, seed: u64) -> String {
     concrete(scenario, system, seed).unwrap_or_else(|why| panic!("{why}")).to_string()
@@ -16,7 +16,11 @@ fn assert_same(scenario: &Scenario, seed: u64) -> usize {
         let text = written(scenario, &random, seed);
         let parsed = shipped().parse("written.json", &text).unwrap_or_else(|why| panic!("{why}"));
         let written = prepare(&parsed, system, None).unwrap_or_else(|why| panic!("{why}"));
-        let outcome = |prepared| run(prepared, seed, Recording::Nothing).outcome;
+        // All steps of a concrete scenario are optional, so none is reported as idle.
+        let outcome = |prepared| Outcome {
+            steps_without_effect: Vec::new(),
+            ..run(prepared, seed, Recording::Nothing).outcome
+        };
         assert_eq!(outcome(&random), outcome(&written), "{}, seed {seed}", scenario.label());
         steps += text.matches(r#""may_miss":true"#).count();
     }

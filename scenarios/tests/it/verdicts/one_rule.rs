@@ -139,6 +139,18 @@ fn every_command_checks_survives_and_variants_inherit_it() {
 }
 
 #[test]
+fn a_seed_that_draws_its_nodes_tries_the_losses_of_the_file() {
+    let file = json!({
+        "protocol": "raft", "nodes": 2, "chaos": { "kinds": ["crash"] },
+        "expect": { "survives": { "within": "3s" } },
+    });
+    for seed in 0..10 {
+        let command = format!("f.json --randomize --seed {seed}");
+        assert_result(&folder_with(&file), &command, 1, "`survives` allows 3");
+    }
+}
+
+#[test]
 fn the_budget_stops_the_runs_of_survives() {
     let file = json!({
         "protocol": "sentinel", "nodes": { "server": 3, "sentinel": 9 },

@@ -207,11 +207,13 @@ fn a_single_write_without_a_reply_is_no_recovery() {
 }
 
 #[test]
-fn nobody_is_blamed_for_a_client_that_cannot_leave_a_faulty_server() {
+fn the_protocol_is_not_blamed_for_a_client_that_cannot_leave_a_faulty_server() {
     for fault in [json!({"crash": "n1"}), json!({"pause": "n1"}), json!({"cut": {"from": "n1"}})] {
         let steps = json!([{"at": "2s", "do": fault}, {"at": "2s", "do": recover_without_n1()}]);
         let mut scenario = scenario("quorum-primary", &steps);
         scenario["config"] = json!({"client_retry": "500ms", "client_give_up": "500ms"});
+        // The check at the end blames these settings.
+        scenario["expect"] = json!({"may-violate": ["operations-succeed"]});
 
         let reason = "c1 never leaves n1, which can't reply to it";
         assert_result(&folder_of(&scenario), "sweep s.json --seeds 40", 3, reason);

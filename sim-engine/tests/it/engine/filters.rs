@@ -147,5 +147,7 @@ fn release_without_held_messages_is_idle() {
             release(40, None, false),
         ],
     );
-    assert_eq!(outcome.steps_without_effect, [0, 1]);
+
+    // The last release has ended the hold, which has not matched any message.
+    assert_eq!(outcome.steps_without_effect, [0, 1, 2]);
 }

@@ -55,9 +55,14 @@ pub fn first_fatal_loss(
     prepared: &Prepared,
     goes_on: &dyn Fn() -> bool,
 ) -> Result<Option<FatalLoss>, Problem> {
-    let Some(survival) = &prepared.survival else { return Ok(None) };
+    if !prepared.has_losses() {
+        return Ok(None);
+    }
+
+    // `prepared` may have drawn its nodes and settings, but the losses are those of the file.
     let scenario = &scenario.with_real_timeouts()?;
     let real = prepare(scenario, &prepared.system, prepared.mutant.map(|mutant| mutant.0))?;
+    let Some(survival) = &real.survival else { return Ok(None) };
     let try_all = |deployment| try_losses(scenario, &real, (survival, deployment), goes_on);
 
     let declared = try_all(Deployment::Declared)?;
