@@ -50,7 +50,7 @@ pub use invariants::{
     RecoveryInvariant, RecoveryWatch, RegularHistory, Replicated, ReplicatedService,
     RequestsAnswered, StateMachineSafety, boxed, bug, client_history, conditional,
     connection_fault, copyable, copyable_fact, copyable_recovery, each_fact, each_recovery,
-    impairment, lasting_loss, left_behind, liveness, lost_contact, node_fault, outside_disturbance,
+    impairment, left_behind, liveness, lost_contact, node_fault, outside_disturbance,
     partial_connection, remaining, reply_limit, round_trip, safety, too_many_lost, too_slow,
     unsettled, with_clients,
 };

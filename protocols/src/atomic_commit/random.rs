@@ -55,8 +55,8 @@ const fn with(own: &[Setting; 7]) -> [Setting; 18] {
     all
 }
 
-/// Two-phase commit is safe under all faults.
-pub(super) const STRICT_2: &[Strict] = &[Strict::ANY_FAULT];
+/// Two-phase commit is safe under all faults, but any of them can block it.
+pub(super) const STRICT_2: &[Strict] = &[Strict::ANY_FAULT.with_limits_of(&["non-blocking"])];
 
 /// The fields under which a missing reply means a crash.
 macro_rules! timely {

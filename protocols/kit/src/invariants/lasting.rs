@@ -89,13 +89,6 @@ pub(super) fn stuck_client<S: Service>(recovery: &Recovery<'_, ServiceNode<S>>) 
     })
 }
 
-/// Returns a reason for suspension if the network loses messages throughout an epilogue. Use it
-/// for a protocol whose time limits don't allow for repeated messages.
-pub fn lasting_loss<N: Node>(recovery: &Recovery<'_, N>) -> Option<String> {
-    let has_loss = recovery.is_epilogue() && recovery.usual_link().loss > 0;
-    has_loss.then(|| "the network loses messages at all times".to_owned())
-}
-
 /// The word that completes "n1 is still …" for a server that a script has lost.
 pub(super) fn lasting_state<N: Node>(recovery: &Recovery<'_, N>, id: NodeId) -> &'static str {
     if !recovery.is_up(id) {

@@ -22,7 +22,7 @@ pub use copyable::copyable;
 pub use facts::{Checked, FactInvariant, copyable_fact, each_fact};
 pub use hindrance::{outside_disturbance, partial_connection};
 pub use info::{boxed, bug, liveness, safety};
-pub use lasting::{lasting_loss, left_behind, lost_contact, remaining, too_many_lost};
+pub use lasting::{left_behind, lost_contact, remaining, too_many_lost};
 pub use linearizable::{LINEARIZABILITY, LinearizableHistory, client_history};
 pub use lost::LostWrites;
 pub use progress::{RecoveryInvariant, copyable_recovery, each_recovery, round_trip, too_slow};

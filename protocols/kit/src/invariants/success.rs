@@ -159,10 +159,12 @@ fn is_refused_lock(record: &OperationRecord, refusals: &[&str]) -> bool {
 }
 
 /// Returns why a recovery without failures has shown no success either. `shortfall` is the
-/// requirement that it lacks, which also excuses the error.
+/// requirement that it lacks, which also excuses the error. Unless the recovery `lacks_time`,
+/// updates with a condition may all fail.
 fn lack_of_evidence<N: Recovers>(
     recovery: &Recovery<'_, N>,
     shortfall: &str,
+    lacks_time: bool,
 ) -> Result<Option<String>, Violation> {
     let operations = &recovery.history.operations;
     let end = |record: &OperationRecord| Some(record.ended.as_ref()?.at);
@@ -175,7 +177,7 @@ fn lack_of_evidence<N: Recovers>(
     let updates = updates.filter(|record| !is_refused_lock(record, N::LOCK_REFUSALS));
     let updates: Vec<_> = updates.filter(|it| end(it) > Some(recovery.window.since)).collect();
     let mut ends = updates.iter().flat_map(|it| &it.ended);
-    if updates.is_empty() || ends.any(|ended| matches!(ended.ending, Ending::Ok(_))) {
+    if !lacks_time || updates.is_empty() || ends.any(|it| matches!(it.ending, Ending::Ok(_))) {
         return Ok(None);
     }
     if updates.len() < CONDITIONAL_ATTEMPTS_MIN {
@@ -239,7 +241,8 @@ impl<N: Recovers> Invariant<N> for OperationsSucceed<N> {
             if refusal.is_some() {
                 self.suspension = refusal;
             } else if let Some(shortfall) = shortfall {
-                self.suspension = lack_of_evidence(recovery, shortfall)?;
+                let lacks_time = self.watch.lacks_time(recovery.at);
+                self.suspension = lack_of_evidence(recovery, shortfall, lacks_time)?;
             }
             return Ok(());
         };

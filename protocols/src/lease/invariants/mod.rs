@@ -11,7 +11,7 @@ use super::config::LeaseConfig;
 use crate::kit::time_bounds::{Delays, Replies};
 use crate::kit::{
     LINEARIZABILITY, OPERATIONS_SUCCEED, OperationsSucceed, REQUESTS_ANSWERED, RecoveringService,
-    RequestsAnswered, boxed, impairment, lasting_loss, liveness, safety, servers,
+    RequestsAnswered, boxed, impairment, liveness, safety, servers,
 };
 use crate::lease::server::Server;
 use crate::primary_backup::invariants::lease_timeout;
@@ -56,8 +56,6 @@ impl RecoveringService for Server {
     fn suspension(recovery: &Recovery<'_, LeaseNode>) -> Option<String> {
         let all: Vec<NodeId> = servers(recovery.node_list()).collect();
         let replies = replies(recovery.config(), Delays::usual(recovery));
-        impairment(recovery, &all)
-            .or_else(|| lasting_loss(recovery))
-            .or_else(|| replies.suspension(recovery))
+        impairment(recovery, &all).or_else(|| replies.suspension(recovery))
     }
 }

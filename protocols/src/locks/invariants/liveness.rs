@@ -91,7 +91,8 @@ impl LockLiveness {
         let Stall { since, limit } = self.stall?;
         let (&client, &request) = self.waiting.iter().next()?;
         let length = recovery.at.since(since);
-        let is_lasting = since <= recovery.window.since || length > self.tolerated;
+        let is_lasting =
+            since <= recovery.window.since || length > Timing::of(recovery).usual_wait();
         is_lasting.then_some(Wait { overdue: Duration::ZERO, length, client, request, limit })
     }
 

@@ -13,7 +13,7 @@ use sim_engine::{DiskSpec, Duration, Link, NodeId, NodeList};
 
 use super::{Delivery, Recovery, server};
 use crate::kit::quorum::majority;
-use crate::kit::{impairment, lasting_loss, too_many_lost, too_slow};
+use crate::kit::{impairment, too_many_lost, too_slow};
 use crate::locks::LockNode;
 use crate::locks::config::{Design, LockConfig};
 use crate::locks::message::Message;
@@ -24,6 +24,10 @@ use crate::redis::{self, Instance, MasterLink};
 /// A random offset and a random step together set a clock ahead by at most this time.
 const CLOCK_ERROR: Duration = Duration::secs(2);
 
+/// The request for a lock, its release, and their replies.
+const MESSAGES_PER_ATTEMPT: u64 = 4;
+const MILLION: u64 = 1_000_000;
+
 pub(super) const NO_LEADER: &str = "the servers have no common leader";
 
 /// The settings, with the delays after the faults.
@@ -33,6 +37,8 @@ pub(in crate::locks) struct Timing<'a> {
     clients: u64,
     /// The longest time until a server replies.
     trip: Duration,
+    /// The share of messages that the network loses without any fault, per million.
+    loss: u32,
 }
 
 impl<'a> Timing<'a> {
@@ -51,7 +57,7 @@ impl<'a> Timing<'a> {
         // A sync can wait for an earlier one.
         let sync = if waits_for_disk { disk.sync.longest() } else { Duration::ZERO };
         let clients = of_kind(node_list, "client").map(|_| 1).sum();
-        Self { config, clients, trip: (link.delay.longest() + sync).times(2) }
+        Self { config, clients, trip: (link.delay.longest() + sync).times(2), loss: link.loss }
     }
 
     pub(super) fn of(recovery: &Recovery<'a>) -> Self {
@@ -59,8 +65,23 @@ impl<'a> Timing<'a> {
         Self::new(recovery.config(), recovery.node_list(), link, recovery.usual_disk())
     }
 
-    /// The longest tolerated wait without a holder.
+    /// The longest tolerated wait without a holder. Each lost message can leave a lock behind that
+    /// nobody knows of, which then has to expire.
     pub(super) fn wait_limit(self) -> Duration {
+        let after_loss = expiry_time(self.config) + self.usual_wait();
+        self.usual_wait() + after_loss.times(self.unlucky_attempts())
+    }
+
+    /// How many attempts in a row may lose a message, if we ignore chances below one in a billion.
+    fn unlucky_attempts(self) -> u64 {
+        let per_attempt = (u64::from(self.loss) * MESSAGES_PER_ATTEMPT).min(MILLION * 9 / 10);
+        let next = |billionths: &u64| Some(billionths * per_attempt / MILLION);
+        let chances = std::iter::successors(Some(1_000 * MILLION), next).skip(1);
+        chances.take_while(|billionths| *billionths > 0).map(|_| 1).sum()
+    }
+
+    /// The longest wait without a holder if no message is lost.
+    pub(super) fn usual_wait(self) -> Duration {
         let attempt = self.config.retry + self.trip.times(3);
         match self.config.design {
             Design::Zookeeper => self.trip.times(20),
@@ -72,7 +93,7 @@ impl<'a> Timing<'a> {
 
     /// Returns the reason why the delays allow no progress, if so.
     fn obstacle(self) -> Option<String> {
-        let Self { config, clients, trip } = self;
+        let Self { config, clients, trip, .. } = self;
         if config.design == Design::Zookeeper {
             let third = Duration::nanos(config.session_timeout().as_nanos() / 3);
             return too_slow("a connection", trip.times(4), third);
@@ -133,7 +154,6 @@ pub(super) fn suspension(recovery: &Recovery<'_>) -> Option<String> {
 
     too_many_lost(recovery, &group, "servers", majority(group.len()))
         .or_else(|| impairment(recovery, &needed))
-        .or_else(|| lasting_loss(recovery))
         .or_else(|| Timing::of(recovery).obstacle())
 }
 

@@ -80,6 +80,11 @@ impl<'a> Timing<'a> {
                 ),
             });
         }
+        if round + config.heartbeat_period() > config.shortest_timeout() {
+            return Some(Obstacle::plain(
+                "an election timeout can be too few ticks for a heartbeat",
+            ));
+        }
         if least + config.tick > config.election_timeout.max {
             return Some(Obstacle::plain("all election timeouts have the same number of ticks"));
         }

@@ -2,7 +2,7 @@
 
 use scenarios::registry::shipped;
 use scenarios::{Prepared, Scenario, concrete, prepare, run};
-use sim_engine::{ChaosKind, Recording, Outcome};
+use sim_engine::{ChaosKind, Outcome, Recording};
 
 fn written(scenario: &Scenario, system: &Prepared, seed: u64) -> String {
     concrete(scenario, system, seed).unwrap_or_else(|why| panic!("{why}")).to_string()

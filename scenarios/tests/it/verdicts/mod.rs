@@ -15,6 +15,7 @@ mod lasting_partition;
 mod late_fetch;
 mod leases;
 mod limits;
+mod lossy;
 mod one_rule;
 mod outages;
 mod partial_connection;

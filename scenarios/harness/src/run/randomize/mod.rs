@@ -24,7 +24,7 @@ mod variant;
 mod workload;
 
 use serde_json::{Value, json};
-use sim_engine::{Rng, RngPurpose, Strict};
+use sim_engine::{Exemption, Rng, RngPurpose, Strict};
 
 use super::judge::expectation;
 use super::prepared::{Prepared, prepare};
@@ -178,6 +178,18 @@ struct Draw<'s> {
     has_reserved_crashes: bool,
 }
 
+/// What the drawn settings give up. Those that can never work, such as a quorum above the number of
+/// voters, must still be safe, but they give up all progress.
+fn given_up(drawn: &Prepared, own: &Prepared) -> Vec<Exemption> {
+    let mut given_up = drawn.exemptions.clone();
+    if own.futile_settings.is_empty() && !drawn.futile_settings.is_empty() {
+        let reason = "the drawn settings can never work";
+        let liveness = drawn.expectation.liveness.iter();
+        given_up.extend(liveness.map(|invariant| Exemption { invariant, reason }));
+    }
+    given_up
+}
+
 impl<'s> Draw<'s> {
     /// Draws a scenario, which may be invalid.
     fn attempt(&mut self, request: Request<'_>) -> Result<Randomized, Problem> {
@@ -210,8 +222,8 @@ impl<'s> Draw<'s> {
                 self.apply_strictness(&mut prepared)?;
                 let scope =
                     self.strict.map_or(expectation::Scope::Random, expectation::Scope::Strict);
-                prepared.expectation =
-                    prepared.expectation.beyond_the_file(scope, &prepared.exemptions);
+                let given_up = given_up(&prepared, own);
+                prepared.expectation = prepared.expectation.beyond_the_file(scope, &given_up);
             }
         }
         // A seed may draw a slow pace for its faults. What counts is the pace of the file.

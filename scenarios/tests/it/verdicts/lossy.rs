@@ -1,0 +1,65 @@
+//! Neither a network that always loses messages nor drawn settings get a sound file blamed.
+
+use serde_json::{Value, json};
+
+use crate::support::folder::{Folder, assert_result};
+
+fn folder_with(file: &Value) -> Folder {
+    let folder = Folder::new("lossy");
+    folder.file("f.json", &file.to_string());
+    folder
+}
+
+fn template(system: &str) -> Folder {
+    let folder = Folder::new("lossy");
+    assert!(folder.run(&format!("new {system} --chaos --out f.json")).status.success());
+    folder
+}
+
+#[test]
+fn a_lock_recovers_despite_lost_messages_unless_it_is_stuck() {
+    for system in ["lock", "redlock", "zk-lock"] {
+        let sweep = "sweep f.json --seeds 50 --set network.loss=1%";
+        assert_result(&template(system), sweep, 0, "passed");
+    }
+
+    // Nothing ends the lock of a holder that has crashed.
+    let stuck = json!({
+        "protocol": "lock", "config": { "design": "database", "ttl": "0s" }, "network": { "loss": "1%" },
+        "nodes": [{ "count": 2, "prefix": "c", "role": { "client": { "every": "1s" } } }, { "name": "db", "role": "database" }],
+        "steps": [{ "when": "lock-acquired", "do": { "crash": "holder" } }],
+    });
+    assert_result(
+        &folder_with(&stuck),
+        "sweep f.json --seeds 10",
+        1,
+        "`lock-liveness` was violated",
+    );
+}
+
+#[test]
+fn a_cache_is_not_blamed_for_a_lost_message_but_a_deaf_one_is() {
+    let file = json!({ "protocol": "lease", "network": { "loss": "1%" }, "chaos": ["crash", "partition"] });
+    let sweep = "sweep f.json --seeds 100";
+    assert_result(&folder_with(&file), sweep, 0, "passed");
+
+    let deaf = format!("{sweep} --mutant lease-cache-deaf-after-restart");
+    assert_result(&folder_with(&file), &deaf, 1, "`caches-rejoin` was violated");
+}
+
+#[test]
+fn conditional_updates_may_all_fail_on_a_lossy_network() {
+    let file = json!({
+        "protocol": "zab", "network": { "loss": "0.01%" }, "chaos": ["crash"],
+        "workload": { "every": "50ms", "keys": ["x"], "mix": { "read": 1, "cas": 1 } },
+    });
+    assert_result(&folder_with(&file), "sweep f.json --seeds 10", 0, "passed");
+}
+
+#[test]
+fn drawn_settings_that_allow_no_progress_are_not_blamed_on_the_protocol() {
+    for (system, seed) in [("raft", 347), ("2pc", 84), ("sentinel", 22)] {
+        let sweep = format!("sweep f.json --randomize --seeds {seed}..{}", seed + 1);
+        assert_result(&template(system), &sweep, 0, "passed");
+    }
+}
