@@ -26,7 +26,7 @@ fn a_lock_recovers_despite_lost_messages_unless_it_is_stuck() {
     // Nothing ends the lock of a holder that has crashed.
     let stuck = json!({
         "protocol": "lock", "config": { "design": "database", "ttl": "0s" }, "network": { "loss": "1%" },
-        "nodes": [{ "count": 2, "prefix": "c", "role": { "client": { "every": "1s" } } }, { "name": "db", "role": "database" }],
+        "nodes": [{ "count": 2, "prefix": "c", "role": { "client": { "work": "400ms", "every": "1s" } } }, { "name": "db", "role": "database" }],
         "steps": [{ "when": "lock-acquired", "do": { "crash": "holder" } }],
     });
     assert_result(
