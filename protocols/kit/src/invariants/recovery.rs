@@ -224,11 +224,6 @@ impl RecoveryWatch {
         self.shortfall.reason(now)
     }
 
-    /// Returns `true` if a correct system may still need more time.
-    pub(super) fn lacks_time(&self, now: Instant) -> bool {
-        self.shortfall.lacks_time(now)
-    }
-
     /// Returns `true` during a recovery.
     pub const fn is_on(&self) -> bool {
         self.is_on

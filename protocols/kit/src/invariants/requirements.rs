@@ -65,13 +65,8 @@ impl Shortfall {
 
     /// The unmet requirement at this time, preferably one that no time would meet.
     pub(super) fn reason(&self, now: Instant) -> Option<&str> {
-        let worst_case = self.worst_case.as_ref().filter(|_| self.lacks_time(now));
+        let worst_case = self.worst_case.as_ref().filter(|(end, _)| now < *end);
         self.no_bound.as_deref().or(worst_case.map(|(_, reason)| reason.as_str()))
-    }
-
-    /// True if the worst case has not ended yet.
-    pub(super) fn lacks_time(&self, now: Instant) -> bool {
-        self.worst_case_end().is_some_and(|end| now < end)
     }
 
     /// The time by which the worst case has ended, if that is after the time limit.

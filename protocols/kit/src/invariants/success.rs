@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 use std::marker::PhantomData;
 
 use sim_engine::{
-    Ending, Excuse, Instant, Invariant, InvariantInfo, InvariantKind, Key, Look, Operation,
+    Ending, Excuse, Instant, Invariant, InvariantInfo, InvariantKind, Key, Link, Look, Operation,
     OperationRecord, Reads, Recovery, Violation,
 };
 
@@ -159,12 +159,10 @@ fn is_refused_lock(record: &OperationRecord, refusals: &[&str]) -> bool {
 }
 
 /// Returns why a recovery without failures has shown no success either. `shortfall` is the
-/// requirement that it lacks, which also excuses the error. Unless the recovery `lacks_time`,
-/// updates with a condition may all fail.
+/// requirement that it lacks, which also excuses the error.
 fn lack_of_evidence<N: Recovers>(
     recovery: &Recovery<'_, N>,
     shortfall: &str,
-    lacks_time: bool,
 ) -> Result<Option<String>, Violation> {
     let operations = &recovery.history.operations;
     let end = |record: &OperationRecord| Some(record.ended.as_ref()?.at);
@@ -177,7 +175,14 @@ fn lack_of_evidence<N: Recovers>(
     let updates = updates.filter(|record| !is_refused_lock(record, N::LOCK_REFUSALS));
     let updates: Vec<_> = updates.filter(|it| end(it) > Some(recovery.window.since)).collect();
     let mut ends = updates.iter().flat_map(|it| &it.ended);
-    if !lacks_time || updates.is_empty() || ends.any(|it| matches!(it.ending, Ending::Ok(_))) {
+    if updates.is_empty() || ends.any(|ended| matches!(ended.ending, Ending::Ok(_))) {
+        return Ok(None);
+    }
+
+    // Lost messages can delay an update, but they don't make its condition fail.
+    let lossless = Link { loss: 0, ..*recovery.usual_link() };
+    let without_loss = recovery.assuming(recovery.window, &lossless, recovery.usual_disk());
+    if recovery.usual_link().loss > 0 && N::suspension(&without_loss).is_none() {
         return Ok(None);
     }
     if updates.len() < CONDITIONAL_ATTEMPTS_MIN {
@@ -241,8 +246,7 @@ impl<N: Recovers> Invariant<N> for OperationsSucceed<N> {
             if refusal.is_some() {
                 self.suspension = refusal;
             } else if let Some(shortfall) = shortfall {
-                let lacks_time = self.watch.lacks_time(recovery.at);
-                self.suspension = lack_of_evidence(recovery, shortfall, lacks_time)?;
+                self.suspension = lack_of_evidence(recovery, shortfall)?;
             }
             return Ok(());
         };

@@ -66,7 +66,7 @@ impl<'a> Timing<'a> {
     }
 
     /// The longest tolerated wait without a holder. Each lost message can leave a lock behind that
-    /// nobody knows of, which then has to expire.
+    /// no client knows of, which then has to expire.
     pub(super) fn wait_limit(self) -> Duration {
         let after_loss = expiry_time(self.config) + self.usual_wait();
         self.usual_wait() + after_loss.times(self.unlucky_attempts())
