@@ -181,6 +181,24 @@ fn a_bare_majority_must_commit() {
 }
 
 #[test]
+fn a_lost_entry_must_be_sent_again_without_a_further_command() {
+    let right = "entries = self.log[prev + 1 : prev + 1 + BATCH]";
+    let only_once = format!(
+        "{right}; sent = vars(self).setdefault('sent', {{}}); \
+         entries *= sent.get(peer) != entries; sent[peer] = entries or sent.get(peer)"
+    );
+    let words = "stages/2-replication.json@idle-catch-up";
+    assert_result(&solved(right, &only_once), words, 1, "violated followers-catch-up");
+}
+
+#[test]
+fn a_restarted_voter_must_still_compare_logs() {
+    let folder = solved(" and is_up_to_date", " and (is_up_to_date or self.commit_index == 0)");
+    let words = "stages/3-restarts.json@restarted-voter";
+    assert_result(&folder, words, 1, "violated election-restriction");
+}
+
+#[test]
 fn a_leader_must_not_refuse_commands() {
     let right = r#"if self.role != "leader":"#;
     let folder = solved(right, r#"if self.role != "leader" or random.random() < 0.2:"#);

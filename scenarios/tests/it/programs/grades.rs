@@ -58,6 +58,17 @@ fn an_endless_loop_ends_the_grading() {
 }
 
 #[test]
+fn an_endless_exchange_of_messages_stops_at_the_limit_of_the_stage() {
+    let right = "self.next_index[peer] = self.match_index[peer] + 1";
+    let folder = solved(right, &format!("{right}; self.send_entries(peer)"));
+    let file = "stages/1-elections.json";
+    let shorter = read(&folder, file).replace(r#""events_max": 100000"#, r#""events_max": 5000"#);
+
+    let (code, out, _) = folder.file(file, &shorter).texts("grade --stage 1 --seeds 1");
+    assert!(code != 0 && out.contains("always causes another request"), "{out}");
+}
+
+#[test]
 fn broken_submissions_do_not_stop_the_others() {
     let folder = Folder::new("class");
     for name in ["ada", "bob", "dan"] {

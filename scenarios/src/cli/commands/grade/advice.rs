@@ -35,7 +35,7 @@ const RULES: &[(&str, &[u8], &str)] = &[
     (
         "election-restriction",
         &[3],
-        "compare the last terms first, and the lengths only if these are equal",
+        "compare the last terms first, and the lengths only if these are equal, also after a restart",
     ),
     (
         "leader-completeness",
@@ -63,7 +63,8 @@ const RULES: &[(&str, &[u8], &str)] = &[
     (
         "followers-catch-up",
         &[5],
-        "nextIndex does not go back, or the commit index is not passed on",
+        "nextIndex does not go back, lost entries are not sent again, or the commit index is not \
+         passed on",
     ),
     (
         "persistent-log",
@@ -73,7 +74,8 @@ const RULES: &[(&str, &[u8], &str)] = &[
     (
         "durability",
         &[6],
-        "require more than half, and count only what replies of this term confirm",
+        "require more than half, reset matchIndex at each election, and count only what replies \
+         of this term confirm",
     ),
     ("requests-succeed", &[6], "the leader refuses commands, does not commit, or does not reply"),
     ("each-type-succeeds", &[6], "commit, apply and answer each type of command"),
@@ -104,6 +106,9 @@ const RULES_OF_MAJORITY: &[(&str, &[u8], &str)] = &[
 const NO_COMMIT_REPORTED: &str =
     "no server has shown a committed entry; keep them in the skeleton's log and commit index";
 
+const TOO_MANY_EVENTS: &str = "the run has reached its limit of events; look for a reply that \
+                               always causes another request, or for a very short timer";
+
 /// The advice for a solution whose servers exchange more bytes than the stage allows.
 const RULE_OF_TRAFFIC: (&str, &[u8], &str) = (
     "expect.measurements",
@@ -113,6 +118,8 @@ const RULE_OF_TRAFFIC: (&str, &[u8], &str) = (
 
 /// The lines about a sweep that has not passed. The first continues that of its stage.
 pub(super) fn explain(summary: &SweepSummary, loses_servers: bool) -> String {
+    let hint_on_limit = (summary.limited > 0).then(|| format!("hint      {TOO_MANY_EVENTS}"));
+
     let unexpected = summary.violated.iter().filter(|violated| !violated.expected);
     let Some(first) = unexpected.min_by_key(|violated| order(violated)) else {
         let mut lines = vec![summary.scenario.clone()];
@@ -120,6 +127,7 @@ pub(super) fn explain(summary: &SweepSummary, loses_servers: bool) -> String {
         if summary.gaps().contains(&Gap::NotExercised("durability".to_owned())) {
             lines.push(format!("hint      {NO_COMMIT_REPORTED}"));
         }
+        lines.extend(hint_on_limit);
         return lines.join("\n    ");
     };
 
@@ -129,6 +137,8 @@ pub(super) fn explain(summary: &SweepSummary, loses_servers: bool) -> String {
         format!("`{invariant}` is violated in {}, seed {first_seed}", summary.scenario),
         format!("at {at}: {why}"),
     ];
+    lines.extend(hint_on_limit);
+
     let preferred = if loses_servers { RULES_OF_MAJORITY } else { &[] };
     let mut rules = preferred.iter().chain(RULES).chain([&RULE_OF_TRAFFIC]);
     if let Some((_, numbers, cause)) = rules.find(|(name, ..)| name == invariant) {
