@@ -14,7 +14,6 @@ use std::sync::atomic::Ordering;
 
 use cpu_time::ProcessTime;
 
-#[cfg(tokio_unstable)]
 fn measure(name: &str, seeds: u32, run: fn(u64) -> turmoil::Result) -> turmoil::Result {
     let start = ProcessTime::now();
     run(seeds.into())?;

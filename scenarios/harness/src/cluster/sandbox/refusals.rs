@@ -23,6 +23,8 @@ const RENAME: Escape = Escape { does: "renames a real file", hint: OWN_FILES };
 const REMOVE: Escape = Escape { does: "removes a real file", hint: OWN_FILES };
 const SYNC: Escape = Escape { does: "syncs a real file", hint: OWN_FILES };
 const FOLDER: Escape = Escape { does: "creates a real folder", hint: OWN_FILES };
+const LINK: Escape = Escape { does: "creates a real link", hint: OWN_FILES };
+const MODE: Escape = Escape { does: "changes the permissions of a real file", hint: OWN_FILES };
 const SOCKET: Escape = Escape { does: "opens a real socket", hint: OWN_SOCKETS };
 const TRAFFIC: Escape = Escape { does: "uses a real socket", hint: OWN_SOCKETS };
 const SLEEP: Escape = Escape { does: "sleeps in real time", hint: OWN_TASKS };
@@ -42,6 +44,10 @@ const KNOWN: &[(c_long, Escape, &str)] = &[
     (libc::SYS_renameat2, RENAME, "rename"),
     (libc::SYS_unlinkat, REMOVE, "unlink"),
     (libc::SYS_mkdirat, FOLDER, "mkdir"),
+    (libc::SYS_linkat, LINK, "link"),
+    (libc::SYS_symlinkat, LINK, "symlink"),
+    (libc::SYS_fchmod, MODE, "chmod"),
+    (libc::SYS_fchmodat, MODE, "chmod"),
     (libc::SYS_bind, SOCKET, "bind"),
     (libc::SYS_connect, SOCKET, "connect"),
     (libc::SYS_accept4, TRAFFIC, "accept"),
@@ -59,6 +65,10 @@ const KNOWN: &[(c_long, Escape, &str)] = &[
     (libc::SYS_rmdir, REMOVE, "rmdir"),
     #[cfg(target_arch = "x86_64")]
     (libc::SYS_mkdir, FOLDER, "mkdir"),
+    #[cfg(target_arch = "x86_64")]
+    (libc::SYS_symlink, LINK, "symlink"),
+    #[cfg(target_arch = "x86_64")]
+    (libc::SYS_chmod, MODE, "chmod"),
 ];
 
 /// The place where glibc looks for its cache of host and user names.
