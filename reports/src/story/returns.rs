@@ -46,8 +46,10 @@ pub(crate) fn role_after(scene: &Scene<'_>, restart: &TraceEvent) -> Option<Stri
         return None;
     }
 
+    // A controller can elect a node that was never a candidate.
+    let is_appointed = new.from > restart.at && new.standing.epoch > old.epoch;
     let is_won = new.standing.class == RoleClass::Leader
-        && meanwhile.any(|state| state.standing.class == RoleClass::Candidate);
+        && (is_appointed || meanwhile.any(|state| state.standing.class == RoleClass::Candidate));
     if scene.has_captions() || !is_same_life || !is_news || is_won {
         return None;
     }

@@ -46,6 +46,14 @@ fn a_leader_that_is_elected_again_does_not_return_as_leader() {
 }
 
 #[test]
+fn a_broker_that_its_controller_elects_later_does_not_return_as_leader() {
+    let words = "kafka-last-replica-standing@elr --set config.min.insync.replicas=1 --no-files";
+    let (_, out, _) = Folder::new("outages").texts(words);
+    assert!(out.contains("A restarts") && out.contains("A leads p0 in leader epoch 3"), "{out}");
+    assert!(!unwrapped(&out).contains("returns as leader"), "{out}");
+}
+
+#[test]
 fn a_coordinator_does_not_return_in_the_phase_of_a_later_transaction() {
     let folder = Folder::new("outages");
     let write = |at: &str| json!({"at": at, "do": {"write": {"key": "x", "value": 1}}});
