@@ -22,8 +22,8 @@ Each example shows its limit in a simulation, and a test replays them all. The p
 root of the repository.";
 
 const WEAK_SETTINGS: &str = "\
-These are not known limits, because a setting of the scenario gives the guarantee up. `exemptions` \
-doesn't accept them. Change the setting, or list the invariant in `may-violate`.";
+These are not known limits, because a setting of the scenario gives the guarantee up. A list in \
+`exemptions` doesn't accept them. Change the setting, or list the invariant in `may-violate`.";
 
 /// One section for each protocol, and one for weak settings. A limit that several protocols have is
 /// listed under the first.
