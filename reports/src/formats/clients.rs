@@ -8,7 +8,7 @@ use super::incident::most;
 use crate::preset::Detail;
 use crate::report::{Report, violations};
 use crate::sort::Sort;
-use crate::story::outages::{self, Explained};
+use crate::story::outages::Explained;
 use crate::words;
 use crate::words::faults;
 
@@ -52,8 +52,8 @@ pub(super) fn is_brief(report: &Report) -> bool {
 }
 
 /// The outages, and the lost writes.
-pub(super) fn seen(report: &Report) -> Vec<Seen> {
-    let mut outages = outages::of(report);
+pub(super) fn seen(report: &Report, outages: &[Explained]) -> Vec<Seen> {
+    let mut outages: Vec<&Explained> = outages.iter().collect();
     outages.order_by(|found| Reverse(found.outage.length()));
     let listed = if is_brief(report) { 1 } else { most(report, OUTAGES_MAX) };
     let shorter = outages.split_off(outages.len().min(listed));
@@ -62,7 +62,7 @@ pub(super) fn seen(report: &Report) -> Vec<Seen> {
         sentence: tell(report, &found.outage),
         causes: causes(report, found),
     };
-    let mut all: Vec<Seen> = outages.iter().map(seen).collect();
+    let mut all: Vec<Seen> = outages.into_iter().map(seen).collect();
     let mut sentences = Vec::new();
     sentences.extend((!shorter.is_empty()).then(|| format!("shorter outages: {}", shorter.len())));
     let meanings = violations(&report.trace).flat_map(|(event, _)| report.trace.meanings(event));

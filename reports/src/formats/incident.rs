@@ -46,19 +46,24 @@ pub(super) struct Line {
 }
 
 /// The captions of the figure, and those for which it has no room.
-pub(super) fn lines(report: &Report, story: &Story, is_incident: bool) -> Vec<Line> {
+pub(super) fn lines(
+    report: &Report,
+    scene: &Scene<'_>,
+    story: &Story,
+    is_incident: bool,
+) -> Vec<Line> {
     let mut lines = if is_incident {
-        let mut lines = further_faults(report, story);
+        let mut lines = further_faults(report, scene, story);
         // Faults come first, and other events take the room that they leave. Among many faults,
         // the reasons of the longest outage need a part of it.
         let taken = lines.len() + usize::from(super::clients::is_brief(report));
         let room = most(report, FURTHER_MAX.min(LINES_MAX.saturating_sub(taken)));
-        lines.extend(further_events(report, story, room));
+        lines.extend(further_events(report, scene, story, room));
         lines.extend(further_commands(report, story));
         lines.extend(further_replies(report, story));
         lines
     } else {
-        further_of_lesson(report, story)
+        further_of_lesson(report, scene, story)
     };
     lines.extend(
         story.steps.iter().map(|step| Line { number: Some(step.number), ..Line::of(step) }),
@@ -77,30 +82,29 @@ pub(super) fn lines(report: &Report, story: &Story, is_incident: bool) -> Vec<Li
     if is_incident {
         drop_contained(&mut lines);
         fold_cycles(&report.trace, &mut lines);
-        add_remarks(report, &mut lines);
+        add_remarks(report, scene, &mut lines);
     }
     lines
 }
 
 /// Among many faults there is no room for remarks.
-fn add_remarks(report: &Report, lines: &mut Vec<Line>) {
+fn add_remarks(report: &Report, scene: &Scene<'_>, lines: &mut Vec<Line>) {
     if super::clients::is_brief(report) {
         return;
     }
-    let scene = Scene::of(report);
     // The captions of a scenario already say what matters.
     if scene.has_captions() {
         return;
     }
-    let mut settings = Settings::of_outages(&scene);
+    let mut settings = Settings::of_outages(scene);
     for line in lines.iter_mut().filter(|line| !line.is_authored) {
-        if let Some(remark) = settings.behind(&scene, line.event) {
+        if let Some(remark) = settings.behind(scene, line.event) {
             line.sentence = format!("{} {remark}", words::full_stop(&line.sentence));
         }
     }
     let effects = scene
         .events()
-        .filter_map(|event| Some((event, crate::story::script::effect(&scene, event)?)));
+        .filter_map(|event| Some((event, crate::story::script::effect(scene, event)?)));
     for (event, sentence) in effects.take(most(report, FAULTS_MAX)) {
         if lines.iter().any(|line| line.at == event.at && line.sentence.contains(&sentence)) {
             continue;
@@ -112,7 +116,7 @@ fn add_remarks(report: &Report, lines: &mut Vec<Line>) {
     // The story of a script ends with these sentences itself.
     let Some(last) = report.trace.events.last().filter(|_| scene.script.is_none()) else { return };
     let line = |sentence| Line::new(report.trace.end, last.id, sentence);
-    lines.extend(crate::story::ending::lasting_harm(&scene).into_iter().map(line));
+    lines.extend(crate::story::ending::lasting_harm(scene).into_iter().map(line));
 }
 
 /// Removes the further lines that a caption of the same time has as one of its sentences.
@@ -131,8 +135,8 @@ fn drop_contained(lines: &mut Vec<Line>) {
 }
 
 /// The further captions of a lesson, and the commands at whose time it has no caption.
-fn further_of_lesson(report: &Report, story: &Story) -> Vec<Line> {
-    let further = story.further(report);
+fn further_of_lesson(report: &Report, scene: &Scene<'_>, story: &Story) -> Vec<Line> {
+    let further = story.further(report, scene);
     let has_caption = |at: Instant| story.steps.iter().chain(&further).any(|step| step.at == at);
     let mut lines = further_commands(report, story);
     lines.retain(|command| !has_caption(command.at));
@@ -183,12 +187,12 @@ impl Line {
     }
 }
 
-fn further_faults(report: &Report, story: &Story) -> Vec<Line> {
+fn further_faults(report: &Report, scene: &Scene<'_>, story: &Story) -> Vec<Line> {
     let mut omitted = faults::all(&report.trace);
     omitted.retain(|fault| !story.steps.iter().any(|step| step.tells(fault)));
     let mut omitted = with_their_ends(&report.trace, &omitted);
     if omitted.len() <= most(report, FAULTS_MAX) {
-        add_roles(report, &mut omitted);
+        add_roles(scene, &mut omitted);
     }
     match omitted.last() {
         Some(last) if omitted.len() > most(report, FAULTS_MAX) => {
@@ -204,14 +208,10 @@ fn further_faults(report: &Report, story: &Story) -> Vec<Line> {
 }
 
 /// Tells the roles in which nodes return.
-fn add_roles(report: &Report, faults: &mut [faults::Told]) {
-    if faults.is_empty() {
-        return;
-    }
-    let scene = Scene::of(report);
+fn add_roles(scene: &Scene<'_>, faults: &mut [faults::Told]) {
     for fault in faults {
         for restart in fault.events.iter().filter_map(|id| scene.causes.get(id)) {
-            if let Some((node, role)) = restart.node.zip(returns::role_after(&scene, restart)) {
+            if let Some((node, role)) = restart.node.zip(returns::role_after(scene, restart)) {
                 let is_alone = fault.events.len() == 1;
                 let name =
                     if is_alone { "It".into() } else { words::name(&scene.trace.node_list, node) };
@@ -270,8 +270,8 @@ fn further_replies(report: &Report, story: &Story) -> Vec<Line> {
 }
 
 /// New leaders, and then the most important other events of servers.
-fn further_events(report: &Report, story: &Story, room: usize) -> Vec<Line> {
-    let mut further = story.further(report);
+fn further_events(report: &Report, scene: &Scene<'_>, story: &Story, room: usize) -> Vec<Line> {
+    let mut further = story.further(report, scene);
     // The outages tell which operations of a workload got no result.
     let is_client = |node| report.trace.node_list.node_spec(node).is_client;
     further.retain(|step| report.script().is_some() || !step.node.is_some_and(is_client));

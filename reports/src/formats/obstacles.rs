@@ -80,9 +80,8 @@ impl<'r> Obstacle<'r> {
 }
 
 /// What has blocked recovery, oldest first. Missing voters count even if no client notices them.
-pub(super) fn all(report: &Report) -> Vec<Obstacle<'_>> {
-    let explained = outages::of(report);
-    let mut obstacles = of_recovery(report, &explained);
+pub(super) fn all<'a>(report: &'a Report, explained: &[Explained]) -> Vec<Obstacle<'a>> {
+    let mut obstacles = of_recovery(report, explained);
     let first_fault = faults::all(&report.trace).first().map(|fault| fault.at);
     let Some(first_fault) = first_fault else {
         return obstacles;
@@ -94,7 +93,7 @@ pub(super) fn all(report: &Report) -> Vec<Obstacle<'_>> {
     let mut unnoticed = between(report, served_from.unwrap_or(first_fault), Instant::NEVER);
     unnoticed.retain(|lack| {
         let is_listed = obstacles.iter().any(|listed| listed.template == lack.template);
-        lack.lacks_voters && !is_listed && !is_told(&explained, lack)
+        lack.lacks_voters && !is_listed && !is_told(explained, lack)
     });
     obstacles.extend(unnoticed);
     obstacles.order_by(|obstacle| obstacle.first_at);

@@ -9,6 +9,7 @@ use crate::preset::Detail;
 use crate::program::{WIDTH, as_called, printed_width};
 use crate::proof::{Account, Tone};
 use crate::report::Report;
+use crate::story::outages::{self, Explained};
 use crate::story::{Scene, Story};
 use crate::words;
 
@@ -124,10 +125,12 @@ impl Writer {
             report.trace.events.iter().flat_map(|event| report.trace.meanings(event));
         let is_incident = !meanings.any(is_decisive);
         let is_incident_of_user = is_incident && !form.may_omit_outages;
+
+        let scene = Scene::of(report);
         if is_incident_of_user {
-            self.clients(&clients::seen(report));
+            self.clients(&clients::seen(report, scene.outages()));
         }
-        let lines = incident::lines(report, story, is_incident);
+        let lines = incident::lines(report, &scene, story, is_incident);
         if !lines.is_empty() {
             self.line("");
         }
@@ -146,15 +149,15 @@ impl Writer {
             self.wrapped(&format!("{number}  {at}  "), 16, &line.sentence);
         }
         if is_incident {
-            self.obstacles(report);
+            self.obstacles(report, scene.outages());
         }
         if !is_last_caption && let Some(result) = result {
             let heading = self.result_heading();
             self.wrapped(&heading, 16, result);
         }
-        let is_point = || report.detail == Detail::Full || Scene::of(report).is_about_outages();
-        if !is_incident_of_user && (!form.may_omit_outages || is_point()) {
-            let mut seen = clients::seen(report);
+        let is_point = report.detail == Detail::Full || scene.is_about_outages();
+        if !is_incident_of_user && (!form.may_omit_outages || is_point) {
+            let mut seen = clients::seen(report, scene.outages());
             seen.retain(|seen| is_incident || !seen.causes.is_empty());
             self.clients(&seen);
         }
@@ -174,8 +177,9 @@ impl Writer {
     /// it also tells what the clients saw, and which rules blocked recovery.
     fn rows(&mut self, report: &Report, account: &Account) {
         let is_incident = report.mutant.is_none() && report.subject.is_none();
-        if is_incident {
-            self.clients(&clients::seen(report));
+        let outages = is_incident.then(|| outages::of(report));
+        if let Some(outages) = &outages {
+            self.clients(&clients::seen(report, outages));
         }
         let text = account.text_within(self.width, &|tone, text| match tone {
             Tone::Step => self.paint(Style::Bold, text),
@@ -186,8 +190,8 @@ impl Writer {
         });
         self.line("");
         self.out.push_str(&text);
-        if is_incident {
-            self.obstacles(report);
+        if let Some(outages) = &outages {
+            self.obstacles(report, outages);
         }
     }
 
@@ -229,8 +233,8 @@ impl Writer {
         }
     }
 
-    fn obstacles(&mut self, report: &Report) {
-        for (index, obstacle) in obstacles::all(report).iter().enumerate() {
+    fn obstacles(&mut self, report: &Report, outages: &[Explained]) {
+        for (index, obstacle) in obstacles::all(report, outages).iter().enumerate() {
             if index == 0 {
                 self.line("");
             }

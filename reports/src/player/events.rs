@@ -5,11 +5,13 @@
 //! are no events; only a recording of everything has them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasherDefault, Hash};
 
-use serde::Serialize;
+use indexmap::IndexSet;
+use serde::{Serialize, Serializer};
 use sim_engine::{
-    CauseEdge, CauseGraph, EventId, EventKind, Instant, NodeId, NodeList, NodeView, Trace,
-    TraceEvent, VecMap,
+    CauseEdge, CauseGraph, DigestHasher, EventId, EventKind, Instant, NodeId, NodeList, NodeView,
+    Trace, TraceEvent, VecMap,
 };
 
 use super::parts::{self, Part};
@@ -17,25 +19,23 @@ use crate::story::EventMap;
 use crate::words;
 
 /// Distinct values in the order of their first use.
-#[derive(Debug, Default, Serialize)]
-#[serde(transparent)]
-struct Table<T> {
-    values: Vec<T>,
-    #[serde(skip)]
-    indexes: BTreeMap<T, usize>,
+#[derive(Debug, Default)]
+struct Table<T>(IndexSet<T, BuildHasherDefault<DigestHasher>>);
+
+impl<T: Eq + Hash> Table<T> {
+    fn index(&mut self, value: T) -> usize {
+        self.0.insert_full(value).0
+    }
 }
 
-impl<T: Clone + Ord> Table<T> {
-    fn index(&mut self, value: T) -> usize {
-        *self.indexes.entry(value).or_insert_with_key(|value| {
-            self.values.push(value.clone());
-            self.values.len() - 1
-        })
+impl<T: Serialize> Serialize for Table<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(&self.0)
     }
 }
 
 /// What a message contains.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
 struct Body {
     fields: Option<String>,
     epoch: u64,

@@ -170,12 +170,12 @@ impl Story {
     }
 
     /// The most important captions of the whole run that this story has no room for, except faults.
-    pub(crate) fn further(&self, report: &Report) -> Vec<StoryStep> {
+    pub(crate) fn further(&self, report: &Report, scene: &Scene<'_>) -> Vec<StoryStep> {
         if self.untold == 0 {
             return Vec::new();
         }
 
-        let mut steps = self.others(report, &Scene::of(report));
+        let mut steps = self.others(report, scene);
         let faults = faults::all(&report.trace);
         let is_fault = |step: &StoryStep| {
             step.sign.is_some() || faults.iter().any(|fault| fault.id == step.event)

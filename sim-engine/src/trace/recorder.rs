@@ -212,7 +212,8 @@ mod tests {
             sink.push(TraceEvent { id, at: Instant::ZERO, node: None, cause: None, what });
             sink.declare(id, vec![Meaning::Workload]);
         }
-        let declared: Vec<u64> = sink.take_declared().events().map(|event| event.0).collect();
+        let declared: Vec<u64> =
+            sink.take_declared().events().iter().map(|event| event.0).collect();
         let in_order: Vec<u64> = sink.since(0).map(|event| event.id.0).collect();
         let (events, forgotten) = sink.into_parts();
         assert_eq!(in_order, events.iter().map(|event| event.id.0).collect::<Vec<_>>());

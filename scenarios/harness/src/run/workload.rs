@@ -208,6 +208,7 @@ impl Workloads {
         }
         drafts.sort_by_key(|draft| draft.at);
         let mut planned = self.listed.clone();
+        planned.reserve(drafts.len());
         planned.extend(self.with_values(&drafts, seed));
         if let Some(own) = &self.own {
             own.replace_operations(seed, &mut planned[self.listed.len()..]);
@@ -216,14 +217,14 @@ impl Workloads {
     }
 
     /// Adds the values, which increase with time: in a figure the larger one is newer.
-    fn with_values(&self, drafts: &[Draft], seed: u64) -> Vec<PlannedOperation> {
+    fn with_values(&self, drafts: &[Draft], seed: u64) -> impl Iterator<Item = PlannedOperation> {
         let mut rng = None;
         let mut value = 0;
         let mut newest: BTreeMap<Key, i64> = BTreeMap::new();
         let mut inserted: Vec<Key> = Vec::new();
         let mut read_back = 0;
         let mut latest: VecMap<NodeId, (i64, Key)> = VecMap::new();
-        let planned = drafts.iter().filter_map(|draft| {
+        drafts.iter().filter_map(move |draft| {
             let mut key = draft.keys.0;
             let old = newest.get(&key).copied().unwrap_or(0);
             if matches!(draft.kind, Kind::Write | Kind::Cas | Kind::Append | Kind::Insert) {
@@ -251,8 +252,7 @@ impl Workloads {
                 draft.kind.operation((key, draft.keys.1), value, old)
             };
             Some(PlannedOperation { at: draft.at, client: draft.client, operation })
-        });
-        planned.collect()
+        })
     }
 
     fn next_value(&self, value: &mut i64) -> i64 {

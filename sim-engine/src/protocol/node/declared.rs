@@ -1,56 +1,41 @@
 //! The meanings of the events of a trace, by event.
 
-use std::collections::VecDeque;
+use std::hash::BuildHasherDefault;
+
+use indexmap::IndexMap;
 
 use super::meaning::Meaning;
 use crate::id::{EventId, NodeId};
+use crate::trace::DigestHasher;
 
 /// Identifies an event of a trace.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Subject {
     pub(crate) event: EventId,
     /// The node, if the event is a snapshot.
     pub(crate) snapshot_of: Option<NodeId>,
 }
 
-/// The meanings of those events that have any. A run adds them near the end, and a bounded
-/// recording removes them near the begin, so a sorted list is faster than a tree.
+/// The meanings of those events that have any, in no particular order.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Declared {
-    subjects: VecDeque<Subject>,
-    meanings: VecDeque<Vec<Meaning>>,
-}
+pub(crate) struct Declared(IndexMap<Subject, Vec<Meaning>, BuildHasherDefault<DigestHasher>>);
 
 impl Declared {
-    fn find(&self, subject: Subject) -> Result<usize, usize> {
-        if self.subjects.back().is_none_or(|last| *last < subject) {
-            return Err(self.subjects.len());
-        }
-        self.subjects.binary_search(&subject)
-    }
-
     pub(crate) fn get(&self, subject: Subject) -> &[Meaning] {
-        self.find(subject).map_or(&[], |index| &self.meanings[index])
+        self.0.get(&subject).map_or(&[], Vec::as_slice)
     }
 
     /// Replaces the meanings of an event.
     pub(crate) fn set(&mut self, subject: Subject, meanings: Vec<Meaning>) {
-        match self.find(subject) {
-            Ok(index) if meanings.is_empty() => {
-                self.subjects.remove(index);
-                self.meanings.remove(index);
-            }
-            Ok(index) => self.meanings[index] = meanings,
-            Err(_) if meanings.is_empty() => {}
-            Err(index) => {
-                self.subjects.insert(index, subject);
-                self.meanings.insert(index, meanings);
-            }
+        if meanings.is_empty() {
+            self.0.swap_remove(&subject);
+        } else {
+            self.0.insert(subject, meanings);
         }
     }
 
     #[cfg(test)]
-    pub(crate) fn events(&self) -> impl Iterator<Item = EventId> {
-        self.subjects.iter().map(|subject| subject.event)
+    pub(crate) fn events(&self) -> std::collections::BTreeSet<EventId> {
+        self.0.keys().map(|subject| subject.event).collect()
     }
 }
