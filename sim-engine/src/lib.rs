@@ -35,6 +35,7 @@
 //! The engine contains no protocol, performs no I/O and starts no thread.
 
 mod conditions;
+mod digest;
 mod engine;
 mod fixed_point;
 mod id;
@@ -50,6 +51,7 @@ mod trace;
 pub mod vec_map;
 
 pub use conditions::{Delay, DiskSpec, Link};
+pub use digest::{Digest, DigestHasher};
 pub use engine::Simulation;
 pub use engine::{Branch, BranchEnd};
 pub use id::{EventId, NodeId, OpId, Ticket};
@@ -85,9 +87,9 @@ pub use scenario::{
 pub use testing::{NodeHarness, script};
 pub use time::{Duration, Instant};
 pub use trace::{
-    CauseEdge, CauseGraph, Chain, CrashCause, Digest, DigestHasher, DropCause, EventKind,
-    FaultCount, FaultView, How, Inconclusive, InvariantResult, Link as ChainLink, Measurements,
-    MessageCounts, NodePart, Outcome, Recording, RunEnd, SelectorMatch, Status, Stopped, Trace,
-    TraceEvent, Turmoil, ViolationRecord,
+    CauseEdge, CauseGraph, Chain, CrashCause, DropCause, EventKind, FaultCount, FaultView, How,
+    Inconclusive, InvariantResult, Link as ChainLink, Measurements, MessageCounts, NodePart,
+    Outcome, Recording, RunEnd, SelectorMatch, Status, Stopped, Trace, TraceEvent, Turmoil,
+    ViolationRecord,
 };
 pub use vec_map::VecMap;

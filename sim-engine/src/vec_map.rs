@@ -205,8 +205,8 @@ mod tests {
     use std::collections::BTreeMap;
     use std::hash::Hash;
 
+    use crate::digest::DigestHasher;
     use crate::rng::{Rng, RngPurpose};
-    use crate::trace::DigestHasher;
 
     use super::*;
 

@@ -12,12 +12,13 @@ use super::queue::Queue;
 use super::schedule::Plan;
 use super::stalls::Stalls;
 use super::timers::Timers;
+use crate::digest::DigestHasher;
 use crate::network::{Network, Rooms};
 use crate::protocol::node::{Durable, Effects, History, Node};
 use crate::rng::RngSet;
 use crate::scenario::Spec;
 use crate::time::Instant;
-use crate::trace::{DigestHasher, MessageCounts, Sink, Stopped};
+use crate::trace::{MessageCounts, Sink, Stopped};
 
 impl<N: Node> Simulation<N> {
     /// Returns a run at time zero, whose history has room for `operation_count` operations.

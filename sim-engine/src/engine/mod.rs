@@ -81,6 +81,7 @@ pub(crate) use by_hand::MessageAction;
 use std::collections::BTreeMap;
 
 use crate::conditions::DiskSpec;
+use crate::digest::DigestHasher;
 use crate::engine::connections::Connections;
 use crate::engine::nodes::{Host, NodeRngs};
 use crate::engine::schedule::Plan;
@@ -89,7 +90,7 @@ use crate::network::Network;
 use crate::protocol::node::{Durable, Effects, History, Mutant, Node, NodeList};
 use crate::scenario::{PlannedOperation, RunOptions, Spec};
 use crate::time::{Duration, Instant};
-use crate::trace::{DigestHasher, MessageCounts, Outcome, Sink, Stopped, Trace};
+use crate::trace::{MessageCounts, Outcome, Sink, Stopped, Trace};
 use in_flight::Mail;
 use invariants::InvariantChecks;
 use leaders::Leaders;

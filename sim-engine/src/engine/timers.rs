@@ -9,10 +9,10 @@ use std::ops::RangeInclusive;
 use indexmap::IndexMap;
 
 use super::queue::{INDEX_LIMIT, to_usize};
+use crate::digest::DigestHasher;
 use crate::id::NodeId;
 use crate::protocol::node::{Timer, TimerSlot};
 use crate::time::Instant;
-use crate::trace::DigestHasher;
 
 /// The index of a timer in the table.
 pub(crate) type TimerIndex = u32;

@@ -1,8 +1,7 @@
-//! What a run leaves behind: events, their causes, a digest, an outcome.
+//! What a run leaves behind: events, their causes, an outcome.
 
 mod causes;
 mod chain;
-mod digest;
 mod events;
 mod internals;
 mod meanings;
@@ -14,7 +13,6 @@ mod recorder;
 pub use crate::protocol::node::Turmoil;
 pub use causes::{CauseEdge, CauseGraph};
 pub use chain::{Chain, How, Link};
-pub use digest::{Digest, DigestHasher};
 pub use events::{
     CrashCause, DropCause, EventKind, FaultView, NodePart, SelectorMatch, Trace, TraceEvent,
 };

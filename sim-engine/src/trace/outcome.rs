@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use super::digest::Digest;
+use crate::digest::Digest;
 use crate::id::{EventId, NodeId};
 use crate::protocol::node::History;
 use crate::time::{Duration, Instant};

@@ -12,7 +12,7 @@ const LAYERS: [(&str, &str); 5] = [
     ),
     (
         "sim-engine/src",
-        "id time fixed_point rng rate conditions protocol/node protocol/invariants \
+        "id time digest fixed_point rng rate conditions protocol/node protocol/invariants \
          protocol protocol/embedding trace vec_map network scenario engine testing",
     ),
     (

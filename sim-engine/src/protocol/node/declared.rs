@@ -5,8 +5,8 @@ use std::hash::BuildHasherDefault;
 use indexmap::IndexMap;
 
 use super::meaning::Meaning;
+use crate::digest::DigestHasher;
 use crate::id::{EventId, NodeId};
-use crate::trace::DigestHasher;
 
 /// Identifies an event of a trace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
