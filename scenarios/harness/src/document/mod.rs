@@ -87,13 +87,18 @@ impl Document {
         let value = serde_json::from_str(text).map_err(|error| {
             // The parser reports column 0 for an empty text.
             let position = Position { line: error.line(), column: error.column().max(1) };
-            let what = format!("not JSON: {}", without_position(&error.to_string()));
-            let hint = if error.is_eof() {
-                Some(ENDS_EARLY.to_owned())
-            } else {
-                syntax_hint(text, position)
+            let message = error.to_string();
+            let cause = without_position(&message);
+            let hint = match cause {
+                _ if error.is_eof() => ENDS_EARLY.to_owned(),
+                "number out of range" => "use a smaller number".to_owned(),
+                "recursion limit exceeded" => "nest fewer lists and objects".to_owned(),
+                "invalid number" => "write a number like `7` or `0.5`".to_owned(),
+                "expected ident" => "write JSON, with text in double quotes".to_owned(),
+                "invalid escape" => r"write a backslash as `\\`".to_owned(),
+                _ => lookalike_hint(text, position).unwrap_or_else(|| PUNCTUATION.to_owned()),
             };
-            problem(Some(position), what).hint(hint)
+            problem(Some(position), format!("not JSON: {cause}")).hint(Some(hint))
         })?;
         if let Some((path, position)) = duplicate_key(text) {
             let what = "duplicate key".to_owned();
@@ -261,7 +266,7 @@ fn without_position(sentence: &str) -> &str {
 
 /// Names the character at which the parser has stopped, if it only resembles one of JSON. Chinese
 /// input methods and word processors produce those.
-fn syntax_hint(text: &str, position: Position) -> Option<String> {
+fn lookalike_hint(text: &str, position: Position) -> Option<String> {
     let line = text.lines().nth(position.line.checked_sub(1)?)?;
     // The parser counts bytes.
     let (_, found) = line.char_indices().take_while(|(at, _)| *at < position.column).last()?;
@@ -282,6 +287,9 @@ fn syntax_hint(text: &str, position: Position) -> Option<String> {
 /// The hint for a text that ends in the middle of a value.
 const ENDS_EARLY: &str =
     "the file ends too early; copy it again, repeat the command that wrote it, or complete it";
+
+/// The hint for other syntax errors. The parser notices a missing comma only at the next value.
+const PUNCTUATION: &str = "check the commas, quotes and brackets here and just before";
 
 /// The largest file that is read, in bytes.
 pub(crate) const BYTES_MAX: usize = 4 * 1024 * 1024;
@@ -317,7 +325,15 @@ mod tests {
     #[test]
     fn invalid_file_is_rejected_with_position_path_and_hint() {
         let cases = [
-            (r#"{"inner": [}"#, "f.json:1:12: not JSON: expected value"),
+            (
+                r#"{"inner": [}"#,
+                "f.json:1:12: not JSON: expected value\n\
+                 hint: check the commas, quotes and brackets here and just before",
+            ),
+            (
+                r#"{"inner": "C:\x"}"#,
+                "f.json:1:15: not JSON: invalid escape\nhint: write a backslash as `\\\\`",
+            ),
             ("{\"inner\": [],\n \"inner\": []}", "f.json:2:2: `inner`: duplicate key"),
             (
                 "{\n \"iner\": []}",
@@ -344,7 +360,11 @@ mod tests {
                 "f.json:1:12: `inner[0].heal`: this must be an object\n\
                  hint: write `{\"heal\": {}}`",
             ),
-            ("{} {}", "f.json:1:4: not JSON: trailing characters"),
+            (
+                "{} {}",
+                "f.json:1:4: not JSON: trailing characters\n\
+                 hint: check the commas, quotes and brackets here and just before",
+            ),
             ("{}", "f.json:1:1: missing field `inner`"),
         ];
         for (text, expected) in cases {

@@ -291,6 +291,7 @@ fn malformed_files_are_refused() {
     ), @r#"
     exit 2
     error: mine.json:6:3: not JSON: expected `,` or `}`
+    hint: check the commas, quotes and brackets here and just before
     "#);
     assert_snapshot!(changed(
         r#""title": "Mine""#,
