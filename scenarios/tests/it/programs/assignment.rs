@@ -199,6 +199,37 @@ fn a_restarted_voter_must_still_compare_logs() {
 }
 
 #[test]
+fn a_read_must_not_count_replies_to_earlier_heartbeats() {
+    let confirms_reads = r#"
+class Raft(Raft):
+    def on_vote(self, voter, vote):
+        if self.role != "leader":
+            self.reads = []
+        super().on_vote(voter, vote)
+
+    def on_command(self, command):
+        is_current = self.role == "leader" and self.log[self.commit_index]["term"] == self.current_term
+        if command["type"] != "read" or not is_current:
+            return super().on_command(command)
+        self.reads.append((command, {self.node.name}))
+        self.replicate()
+
+    def on_accepted(self, peer, reply):
+        super().on_accepted(peer, reply)
+        if self.role != "leader" or reply["term"] < self.current_term:
+            return
+        for read, heard in list(self.reads):
+            heard.add(peer)
+            if len(heard) >= self.majority:
+                self.reads.remove((read, heard))
+                self.node.reply(read, self.node.apply(read))
+
+run(Raft)"#;
+    let words = "stages/4-hard-faults.json@late-replies";
+    assert_result(&solved("run(Raft)", confirms_reads), words, 1, "violated linearizability");
+}
+
+#[test]
 fn a_leader_must_not_refuse_commands() {
     let right = r#"if self.role != "leader":"#;
     let folder = solved(right, r#"if self.role != "leader" or random.random() < 0.2:"#);

@@ -68,6 +68,8 @@ const KNOWN: &[(c_long, Escape, &str)] = &[
     #[cfg(target_arch = "x86_64")]
     (libc::SYS_symlink, LINK, "symlink"),
     #[cfg(target_arch = "x86_64")]
+    (libc::SYS_link, LINK, "link"),
+    #[cfg(target_arch = "x86_64")]
     (libc::SYS_chmod, MODE, "chmod"),
 ];
 

@@ -106,7 +106,7 @@ const RULES_OF_MAJORITY: &[(&str, &[u8], &str)] = &[
 const NO_COMMIT_REPORTED: &str =
     "no server has shown a committed entry; keep them in the skeleton's log and commit index";
 
-const TOO_MANY_EVENTS: &str = "the run has reached its limit of events; look for a reply that \
+const TOO_MANY_EVENTS: &str = "a run has reached its limit of events; look for a reply that \
                                always causes another request, or for a very short timer";
 
 /// The advice for a solution whose servers exchange more bytes than the stage allows.
