@@ -188,6 +188,7 @@ impl<'c> Shrinker<'c> {
 
     /// Removes elements until none can be removed.
     fn remove_parts(&mut self) -> Result<(), Problem> {
+        self.remove_epilogue()?;
         loop {
             let last = self.best.run.clone();
             self.end_after_violation(Duration::ZERO)?;
@@ -199,6 +200,16 @@ impl<'c> Shrinker<'c> {
                 return Ok(());
             }
         }
+    }
+
+    /// Removes the epilogue, which can take far longer than the rest of each candidate.
+    fn remove_epilogue(&mut self) -> Result<(), Problem> {
+        let mut run = self.best.run.clone();
+        let epilogue = run.as_object_mut().and_then(|fields| fields.remove("epilogue"));
+        if epilogue.is_some_and(|epilogue| !epilogue.is_null()) {
+            self.try_runs(&[run])?;
+        }
+        Ok(())
     }
 
     /// Removes settings, unless the default allows the violation: that would be another finding.
@@ -340,6 +351,18 @@ mod tests {
                 again.find_violation().unwrap().map(|violation| violation.why),
                 Some(small.why)
             );
+        }
+    }
+
+    #[test]
+    fn epilogue_remains_only_for_its_own_violations() {
+        let sets = [r#"config.election_timeout={"min":"1s","max":"2s"}"#];
+        let scenario = fake::shipped("raft-vote-survives-crash").unwrap().with_sets(&sets).unwrap();
+        let prepared = prepare(&scenario, "raft", Some("vote-not-durable")).unwrap();
+        for (invariant, remains) in [("vote-uniqueness", false), ("followers-catch-up", true)] {
+            let failure = Failure::of(&scenario, &prepared, 3, invariant, String::new()).unwrap();
+            let small = shrink_roughly(&failure, &Workers::new(Some(1))).unwrap();
+            assert_eq!(small.run["epilogue"].is_object(), remains, "{}", small.text());
         }
     }
 

@@ -7,7 +7,9 @@ use crate::fake;
 /// A test of two seeds that writes to a new folder.
 fn votes(name: &str) -> Test {
     let out = std::env::temp_dir().join(format!("partitura-{name}-{}", std::process::id()));
-    Test::new(&fake::shipped("raft-vote-survives-crash").unwrap()).seeds(3..5).out(out)
+    // With election timeouts of a minute, the epilogue would take nearly all of the time.
+    let scenario = fake::shipped("raft-vote-survives-crash").unwrap();
+    Test::new(&scenario.with_sets(&["epilogue=null"]).unwrap()).seeds(3..5).out(out)
 }
 
 #[test]
