@@ -10,7 +10,7 @@ use super::{entry_mut, server};
 use crate::kit::safety;
 use crate::raft::admin::Admin;
 use crate::raft::config::{Profile, RaftConfig};
-use crate::raft::facts::{Fact, StepDown};
+use crate::raft::facts::{EtcdFact, Fact, StepDown};
 use crate::raft::message::{AppendReply, AppendResult, Message};
 use crate::raft::server::{Role, Server};
 use crate::raft::state::Membership;
@@ -146,13 +146,16 @@ impl CommandsTakeEffect {
     );
 
     /// The command that this step has processed. A stalled server processes it later, unjudged.
+    /// A removed etcd member that exits in this step never does.
     fn take_order(&mut self, look: &Look<'_, RaftNode>) -> Option<Admin> {
         let position = self.orders.iter().position(|order| order.node == look.node)?;
         let order = self.orders.swap_remove(position);
         let is_immediate = look.moment == Moment::Step
             && look.at == order.at
             && !look.machine(look.node).was_stalled(look.at);
-        is_immediate.then_some(order.command)
+        let exits =
+            look.facts().any(|(_, fact)| matches!(fact, Fact::Etcd(EtcdFact::MemberRemoved)));
+        (is_immediate && !exits).then_some(order.command)
     }
 
     /// True if this step has changed the latest configuration, which changes only with the log.

@@ -125,3 +125,23 @@ fn a_voter_with_an_old_configuration_can_delay_an_election() {
         "`operations-succeed`",
     );
 }
+
+/// n1 is removed and added again. It leads by the time it exits, which is when it gets a command.
+#[test]
+fn an_etcd_member_that_exits_has_not_refused_a_command() {
+    let admin = |at, node, command| json!({"at": at, "do": {"admin": {"node": node, "command": command}}, "may_miss": true});
+    let steps = [
+        json!({"at": "3300ms", "do": {"crash": {"node": "n1", "of": "machine"}}, "lasts": "1598ms"}),
+        admin("4s", "n2", json!({"transfer": {"to": "n3"}})),
+        admin("5s", "n3", json!({"remove": {"server": "n1"}})),
+        admin("5s", "n3", json!({"transfer": {"to": "n1"}})),
+        admin("5100ms", "n3", json!({"add-voter": {"server": "n1"}})),
+        admin("6250ms", "n1", json!({"transfer": {"to": "n3"}})),
+    ];
+    let scenario =
+        json!({"protocol": "etcd", "nodes": 3, "duration": "7s", "steps": steps, "epilogue": null});
+
+    let folder = Folder::new("verdicts-removed-leader");
+    folder.file("s.json", &scenario.to_string());
+    assert_result(&folder, "sweep s.json --seeds 300", 0, "passed");
+}
