@@ -10,7 +10,7 @@ class Laboratory {
   operations = [];
   /** True while a pointer is down: a new frame would replace what it is about to click. */
   isHeld = false;
-  /** The simulation whose result is awaited. @type {Promise<Experiment> | undefined} */
+  /** The work whose result will replace the experiment. @type {Promise<unknown> | undefined} */
   pending;
   /** The challenge, or the rules that are off. */
   card = html("section", { id: "task" });
@@ -109,7 +109,14 @@ class Laboratory {
     const problem = linkProblem(query, this.data);
     this.element.classList.toggle("refused", Boolean(problem));
     if (problem) return this.refuse(problem);
-    if (query.has("scenario") && !query.has("defaults")) await restoreDefaults(query);
+
+    if (query.has("scenario") && !query.has("defaults")) {
+      const restoring = (this.pending = restoreDefaults(query));
+      await restoring;
+      // The reader may have opened another link meanwhile.
+      if (restoring !== this.pending) return;
+      this.pending = undefined;
+    }
 
     const origin = this.originOf(query);
     const changes = readChanges(query);

@@ -670,6 +670,18 @@ test("a client of Redis Cluster moves a slot", async () => {
   assert.match(await page.textContent("#nodes tr:has([data-name=n2])"), /16287/);
 });
 
+test("an old link that is still opening doesn't replace a later link", async () => {
+  await openSystem("quorum", "time=0");
+  const [wasPending, link] = await page.evaluate(async () => {
+    const old = lab.open(new URLSearchParams({ scenario: lab.experiment.origin.scenario }));
+    const wasPending = Boolean(lab.pending);
+    await Promise.all([old, lab.open(new URLSearchParams("system=raft&time=0"))]);
+    return [wasPending, lab.experiment.origin.link];
+  });
+  assert.match(link, /system=raft/);
+  assert(wasPending);
+});
+
 for (const [language, file] of Object.entries(PAGES)) {
   test(`in ${language}, a pause by the scenario is shown and can be ended`, async () => {
     const steps = [{ at: "5ms", lasts: "500ms", do: { pause: { nodes: ["n1", "n2"] } } }];
