@@ -14,8 +14,9 @@
 //! failure without any success also lets it go on. Without such a failure, the property is then
 //! suspended if no operation ends in the last quarter, or if all updates fail for reasons that
 //! `Recovers::may_fail` allows. If there are 16 or more such updates, the recovery goes on instead.
+//! A `cas` that expects the value of a failed update doesn't count as one of them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::marker::PhantomData;
 
 use sim_engine::{
@@ -162,6 +163,17 @@ fn is_refused(record: &OperationRecord, refusals: &[&str]) -> bool {
     matches!(ending, Some(Ending::Failed(reason)) if refusals.contains(reason))
 }
 
+/// The key and the value of a write or a `cas` that has certainly not taken effect.
+fn unstored_value(record: &OperationRecord) -> Option<(Key, i64)> {
+    let has_failed = matches!(record.ended.as_ref()?.ending, Ending::Failed(_));
+    match record.operation {
+        Operation::Write { key, value } | Operation::Cas { key, new: value, .. } if has_failed => {
+            Some((key, value))
+        }
+        _ => None,
+    }
+}
+
 /// Returns why a recovery without failures has shown no success either. `shortfall` is the
 /// requirement that it lacks, which also excuses the error.
 fn lack_of_evidence<N: Recovers>(
@@ -190,7 +202,15 @@ fn lack_of_evidence<N: Recovers>(
     if updates.iter().any(is_compared) {
         return Ok(None);
     }
-    if updates.len() < CONDITIONAL_ATTEMPTS_MIN {
+
+    // Each `cas` of a workload expects the value of the update before it, so one abort dooms all
+    // that follow, up to the next write.
+    let unstored: BTreeSet<_> = operations.iter().filter_map(unstored_value).collect();
+    let is_doomed = |record: &OperationRecord| match record.operation {
+        Operation::Cas { key, old, .. } => unstored.contains(&(key, old)),
+        _ => false,
+    };
+    if updates.iter().filter(|record| !is_doomed(record)).count() < CONDITIONAL_ATTEMPTS_MIN {
         return Ok(Some(shortfall.to_owned()));
     }
     Err(violation(recovery, Class { is_update: true, key: None }, &updates))

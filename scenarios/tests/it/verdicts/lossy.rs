@@ -56,6 +56,34 @@ fn conditional_updates_may_all_fail_on_a_lossy_network() {
     assert_result(&folder_with(&file), "sweep f.json --seeds 10", 0, "passed");
 }
 
+/// In this seed, one `cas` is aborted, and every later update is a `cas` that builds on it.
+#[test]
+fn transactions_that_expect_an_aborted_value_are_no_sign_of_a_failed_recovery() {
+    let sweep = "sweep f.json --seeds 17995208370160..17995208370170 --set network.loss=0.5%";
+    for system in ["two-phase-commit", "three-phase-commit"] {
+        assert_result(&template(system), sweep, 0, "passed");
+    }
+}
+
+#[test]
+fn transactions_that_all_abort_on_a_lossy_network_do_not_pass() {
+    let sweep = "sweep f.json --seeds 10";
+    let with_mix = |mix: Value| {
+        folder_with(&json!({
+            "protocol": "2pc", "network": { "loss": "0.01%" }, "chaos": ["crash"],
+            "workload": { "every": "50ms", "keys": ["x"], "mix": mix },
+        }))
+    };
+
+    let with_writes = with_mix(json!({ "read": 1, "write": 1, "cas": 1 }));
+    assert_result(&with_writes, sweep, 0, "passed");
+    let refusing = format!("{sweep} --mutant client-ignores-restart");
+    assert_result(&with_writes, &refusing, 3, "did not succeed");
+
+    let without_writes = with_mix(json!({ "read": 1, "cas": 1 }));
+    assert_result(&without_writes, sweep, 3, "`operations-succeed` was checked in no seed");
+}
+
 #[test]
 fn drawn_settings_that_allow_no_progress_are_not_blamed_on_the_protocol() {
     for (system, seed) in [("raft", 347), ("2pc", 84), ("sentinel", 22)] {
