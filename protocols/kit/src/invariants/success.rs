@@ -14,7 +14,7 @@
 //! failure without any success also lets it go on. Without such a failure, the property is then
 //! suspended if no operation ends in the last quarter, or if all updates fail for reasons that
 //! `Recovers::may_fail` allows. If there are 16 or more such updates, the recovery goes on instead.
-//! A `cas` that expects the value of a failed update doesn't count as one of them.
+//! On a lossy network, a `cas` that expects the value of a failed update isn't one of them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::marker::PhantomData;
@@ -204,10 +204,12 @@ fn lack_of_evidence<N: Recovers>(
     }
 
     // Each `cas` of a workload expects the value of the update before it, so one abort dooms all
-    // that follow, up to the next write.
+    // that follow, up to the next write. They still prolong a recovery that is only too short,
+    // since that one gets a verdict after its worst case. A lossy network has no worst case.
+    let is_lossy = recovery.usual_link().loss > 0;
     let unstored: BTreeSet<_> = operations.iter().filter_map(unstored_value).collect();
     let is_doomed = |record: &OperationRecord| match record.operation {
-        Operation::Cas { key, old, .. } => unstored.contains(&(key, old)),
+        Operation::Cas { key, old, .. } => is_lossy && unstored.contains(&(key, old)),
         _ => false,
     };
     if updates.iter().filter(|record| !is_doomed(record)).count() < CONDITIONAL_ATTEMPTS_MIN {

@@ -181,8 +181,12 @@ impl RecoveringService for Server {
     }
 
     fn may_fail(recovery: &Recovery<'_>, record: &OperationRecord, reason: &str) -> bool {
+        // The coordinator gives this reason before it looks at conditions or locks.
+        if reason == RESTARTED {
+            return is_first_after_restart(recovery, record);
+        }
+
         matches!(record.operation, Operation::Cas { .. })
-            || (reason == RESTARTED && is_first_after_restart(recovery, record))
             || has_rival(recovery, record)
             || can_lack_funds(recovery, record)
     }

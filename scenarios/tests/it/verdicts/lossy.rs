@@ -85,6 +85,30 @@ fn transactions_that_all_abort_on_a_lossy_network_do_not_pass() {
 }
 
 #[test]
+fn a_condition_does_not_excuse_a_refusal_that_has_another_reason() {
+    for within in ["300ms", "2s", "3s"] {
+        let folder = folder_with(&json!({
+            "protocol": "2pc", "chaos": { "kinds": ["crash"], "until": "1s", "within": within },
+            "workload": { "every": "150ms", "keys": ["x"], "mix": { "read": 1, "cas": 3, "write": 1 } },
+        }));
+        let sweep = "sweep f.json --seeds 30";
+        assert_result(&folder, sweep, 0, "passed");
+
+        let refusing = format!("{sweep} --mutant client-ignores-restart");
+        assert_result(&folder, &refusing, 1, "`operations-succeed` was violated");
+    }
+}
+
+#[test]
+fn conditional_updates_may_all_fail_in_a_short_recovery() {
+    let file = json!({
+        "protocol": "2pc", "chaos": { "kinds": ["crash"], "until": "1s", "within": "300ms" },
+        "workload": { "every": "50ms", "keys": ["x"], "mix": { "read": 1, "cas": 1 } },
+    });
+    assert_result(&folder_with(&file), "sweep f.json --seeds 100", 0, "passed");
+}
+
+#[test]
 fn drawn_settings_that_allow_no_progress_are_not_blamed_on_the_protocol() {
     for (system, seed) in [("raft", 347), ("2pc", 84), ("sentinel", 22)] {
         let sweep = format!("sweep f.json --randomize --seeds {seed}..{}", seed + 1);
