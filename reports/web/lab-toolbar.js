@@ -56,8 +56,10 @@ class LabToolbar {
     this.settings.addEventListener("change", ({ target }) => {
       const { name, value } = /** @type {HTMLInputElement} */ (target);
       if (target instanceof HTMLInputElement && !target.reportValidity()) return;
-      if (target === this.skips) this.lab.change({ skipsLaterSteps: this.skips.checked });
-      else this.lab.configure({ [name]: value });
+      if (target === this.skips) {
+        const skipsLaterSteps = this.skips.checked;
+        this.lab.settle().then(() => this.lab.change({ skipsLaterSteps }));
+      } else this.lab.configure({ [name]: value });
     });
 
     addEventListener("keydown", ({ key }) => key === "Escape" && this.closeDrawers());

@@ -173,6 +173,9 @@ class Laboratory {
       if (isNew) this.showOrigin(experiment);
       this.adopt(experiment, time);
       return true;
+    } catch (error) {
+      if (pending === this.pending) throw error;
+      return false;
     } finally {
       if (pending === this.pending) this.pending = undefined;
     }

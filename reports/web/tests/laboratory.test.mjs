@@ -682,6 +682,14 @@ test("an old link that is still opening doesn't replace a later link", async () 
   assert(wasPending);
 });
 
+test("the error of a replaced link doesn't show in the later one", async () => {
+  await openSystem("quorum", "time=0");
+  await page.evaluate(() =>
+    Promise.all(["scenario={}&defaults=0.2", "system=raft&time=0"].map((link) => lab.open(new URLSearchParams(link)))));
+  assert.match(await page.evaluate(() => lab.link()), /system=raft/);
+  assert.equal(await page.locator("dialog[open]").count(), 0);
+});
+
 for (const [language, file] of Object.entries(PAGES)) {
   test(`in ${language}, a pause by the scenario is shown and can be ended`, async () => {
     const steps = [{ at: "5ms", lasts: "500ms", do: { pause: { nodes: ["n1", "n2"] } } }];
