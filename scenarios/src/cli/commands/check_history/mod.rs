@@ -5,6 +5,7 @@ mod input;
 mod judge;
 mod output;
 
+#[cfg(unix)]
 pub(super) use judge::{ALIASES, isolation};
 
 use std::path::PathBuf;

@@ -1,6 +1,6 @@
 //! `partitura run`: one scenario, one seed, each of its systems.
 //!
-//! A *system* is a protocol with its settings; most scenarios have one. [`answer_for`] calls five
+//! A *system* is a protocol with its settings; most scenarios have one. [`answer_with`] calls five
 //! stages, one after the other:
 //!
 //! 1. `read` checks the options, prepares the systems and chooses the output folder.
@@ -77,6 +77,7 @@ pub(crate) fn answer(arguments: &RunArguments) -> Result<Answer, Problem> {
 /// Runs a loaded scenario, writes its files, and returns the text and the exit code.
 ///
 /// `has_texts` is false if changes have outdated the title and the captions of the scenario.
+#[cfg(unix)]
 pub(super) fn answer_for(
     scenario: &Scenario,
     arguments: &RunArguments,
