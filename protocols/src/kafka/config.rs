@@ -395,7 +395,12 @@ fn within_times(setting: &'static str, text: &str) -> Assignments {
     Ok(vec![(setting, given.or_else(|_| Unit::Millis.convert(text))?)])
 }
 
+/// In librdkafka, 0 means no limit. The Java client refuses that value.
 fn delivery_timeout(text: &str) -> Assignments {
+    if text.parse() == Ok(0_u32) {
+        return Ok(vec![("delivery_timeout", json!(TIME_MAX))]);
+    }
+
     within_times("delivery_timeout", text)
 }
 

@@ -80,6 +80,22 @@ fn a_slow_disk_of_kafka_takes_effect_only_with_flushes() {
 }
 
 #[test]
+fn a_producer_with_a_timeout_of_0_outlasts_any_outage() {
+    let scenario = json!({
+        "protocol": "kafka", "duration": "200s",
+        "workload": {"every": "10s", "keys": ["x"], "mix": {"write": 1}},
+        "steps": [{"at": "15s", "do": {"isolate": "c1"}, "lasts": "150s"}]
+    });
+    let folder = Folder::new("incident");
+    folder.file("s.json", &scenario.to_string());
+    assert_result(&folder, "s.json", 0, "0 failed, 1 unknown");
+
+    for name in ["message.timeout.ms", "delivery.timeout.ms"] {
+        assert_result(&folder, &format!("s.json --set config.{name}=0"), 0, "0 failed, 0 unknown");
+    }
+}
+
+#[test]
 fn a_loading_redis_refuses_clients_and_replicas_with_loading() {
     let folder = Folder::new("loading");
     let part = longest_part(&folder, "sen-no-failover@loading");
