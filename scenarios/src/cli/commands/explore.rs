@@ -115,6 +115,7 @@ pub(crate) fn answer(arguments: &ExploreArguments) -> Result<Answer, Problem> {
     advice::before_runs(planned.iter().map(|(_, estimate, _)| estimate.runs).max().unwrap_or(0));
     let workers = interrupt::workers(arguments.jobs);
     let mut mishaps = Mishaps::default();
+    mishaps.note(&advice::on_short_timeouts(&scenario));
     let mut all = Vec::new();
     for (system, estimate, search) in planned {
         if estimate.time > arguments.budget.map_or(SILENT_MAX, |budget| budget.min(SILENT_MAX)) {

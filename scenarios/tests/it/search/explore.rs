@@ -120,3 +120,14 @@ fn a_search_is_green_only_if_it_has_judged_what_the_scenario_requires() {
     assert_result(&folder, &absent, 1, "but none has the expected violation of `log-matching`");
     assert_result(&folder, "explore election.json --shard 9999/10000", 3, "this part has no run");
 }
+
+#[test]
+fn every_search_names_the_timeouts_that_are_shorter_than_the_real_ones() {
+    let folder = folder();
+    folder.file("f.json", r#"{"protocol": "redis-replication", "duration": "2s"}"#);
+    let note = "shorter timeouts than the real defaults are assumed: repl_timeout=3s";
+
+    for search in ["explore f.json --faults 1", "sweep f.json --seeds 2", "test f.json --seeds 2"] {
+        assert_result(&folder, search, 0, note);
+    }
+}
