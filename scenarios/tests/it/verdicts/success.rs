@@ -73,3 +73,14 @@ fn a_write_in_the_step_of_a_crash_hides_no_earlier_one() {
     });
     assert_result(&folder, "sweep s.json --seeds 200", 0, "✓ passed");
 }
+
+#[test]
+fn no_setting_is_blamed_for_the_clients_that_a_mutant_leaves_stuck() {
+    let folder = Folder::new("verdicts-success");
+    let run = "sen-second-vote --seed 0 --mutant name-first-master";
+    assert_result(&folder, run, 1, "c2 still tries redis1, although redis3 has taken over");
+
+    let (_, out, _) = folder.texts(&format!("{run} --no-files"));
+    let text = out.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(!text.contains("setting causes this"), "{out}");
+}

@@ -146,6 +146,11 @@ impl Trial<'_> {
     /// The settings that make an outage of this length too long. Returning one of them to its
     /// default at least halves the outage or ends the excess, or else each is enough to cause it.
     fn blamed_settings(&self, file: &Value, length: Duration) -> Vec<String> {
+        // Other settings change the timing, which can hide a deliberate bug by chance.
+        if file["systems"][0]["mutant"].is_string() {
+            return Vec::new();
+        }
+
         let harmless = self.within.max(Duration::nanos(length.as_nanos() / 2));
         let helps_without = |names: &[String]| {
             let mut file = file.clone();
