@@ -51,7 +51,11 @@ pub(super) const CLAIMS: &[Claim] = &[
         Some(exactly(last.at()))
     }),
     claim("This happens {count} times, last at {last}.", REPEATED, repetitions),
-    claim("{} happens {count} times from here on, last at {last}.", REPEATED, repetitions),
+    claim(
+        "From here on, there are {count} such events, the last at {last}.",
+        REPEATED,
+        repetitions,
+    ),
     claim("The timing depends on timeout {time}.", &["fact"], last_timer),
     // Raft, ZAB and Dynamo.
     claim("{} granted no vote for {time}, so it starts an", &["election-timeout"], without_contact),
