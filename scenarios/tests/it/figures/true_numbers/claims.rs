@@ -189,7 +189,12 @@ fn longest_outage(end: Event<'_>, _: &Words<'_>) -> Found {
 
 fn repetitions(first: Event<'_>, words: &Words<'_>) -> Found {
     let alike = first.onward().filter(|other| {
-        let is_same = first.name() != "fault-began" || other.field("fault") == first.field("fault");
+        let is_same = match first.name() {
+            "fault-began" => other.field("fault") == first.field("fault"),
+            // Its sentence also names the sender of the gossip.
+            "fail-report" => other.detail("from") == first.detail("from"),
+            _ => true,
+        };
         other.name() == first.name() && other.peer() == first.peer() && is_same
     });
     let times: Vec<u64> = alike.map(Event::at).collect();

@@ -49,7 +49,12 @@ impl<'t> Event<'t> {
 
     /// The node that a fact is about.
     pub(super) fn peer(self) -> Option<&'t str> {
-        self.text("details").split(' ').find_map(|pair| pair.strip_prefix("peer="))
+        self.detail("peer")
+    }
+
+    /// One of the values of a fact.
+    pub(super) fn detail(self, name: &str) -> Option<&'t str> {
+        self.text("details").split(' ').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
     }
 
     /// All events of its run.
