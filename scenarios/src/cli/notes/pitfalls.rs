@@ -112,11 +112,16 @@ fn is_failure(event: &TraceEvent) -> bool {
     )
 }
 
+/// The node of an event that shows it as a leader.
+fn leader(event: &TraceEvent) -> Option<NodeId> {
+    event.node.filter(|_| matches!(event.what, EventKind::StateChanged(standing) if standing.leads))
+}
+
 /// Notes that the first fault or the script is over before the system can detect a silent node.
 fn short_fault(scenario: &Scenario, system: &Prepared, report: &Report) -> Option<String> {
     let (setting, timeout) = scenario.slow_detection(&system.system)?;
     let first = report.trace.events.iter().position(is_failure)?;
-    let events = &report.trace.events[first..];
+    let (earlier, events) = report.trace.events.split_at(first);
 
     let recovery = events
         .iter()
@@ -126,12 +131,17 @@ fn short_fault(scenario: &Scenario, system: &Prepared, report: &Report) -> Optio
     let length = events[end].at.since(events[0].at);
 
     // A closed connection can reveal a failure at once.
-    let has_failed_over = events[..end]
-        .iter()
-        .any(|it| matches!(&it.what, EventKind::StateChanged(standing) if standing.leads));
+    let has_failed_over = events[..end].iter().any(|it| leader(it).is_some());
     if has_failed_over || length >= timeout {
         return None;
     }
+
+    // A leader can be replaced although it is back in time, as a restarted Kafka broker is.
+    let former: BTreeSet<NodeId> = earlier.iter().filter_map(leader).collect();
+    if recovery.is_some() && events.iter().filter_map(leader).any(|node| !former.contains(&node)) {
+        return None;
+    }
+
     Some(format!(
         "note: the steps leave {} after the first fault, but detecting a silent node takes up to \
          {}; for a failover, wait longer or shorten `{setting}`\n",

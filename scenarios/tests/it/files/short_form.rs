@@ -267,3 +267,20 @@ fn a_partition_that_forgets_the_client_gets_a_note() {
         assert_eq!(text.contains("`c1` is in no group"), is_forgotten, "{groups}: {text}");
     }
 }
+
+#[test]
+fn a_short_fault_only_gets_a_note_if_no_failover_follows() {
+    let folder = Folder::new("short-fault");
+    for (fault, fails_over) in [("crash", true), ("isolate", false)] {
+        let steps = json!([
+            { "at": "2s", "do": { fault: "leader" }, "lasts": "3s" },
+            { "at": "12s", "do": { "read": "x" } },
+        ]);
+        let file = json!({ "protocol": "kafka", "steps": steps }).to_string();
+
+        let output = folder.file("s.json", &file).command("s.json --no-files").output().unwrap();
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert_eq!(text.contains("n2 leads p0"), fails_over, "{text}");
+        assert_eq!(text.contains("for a failover, wait longer"), !fails_over, "{text}");
+    }
+}
