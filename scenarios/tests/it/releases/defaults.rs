@@ -29,10 +29,10 @@ fn collect(schema: &Value, path: &str, found: &mut Value) {
 }
 
 /// True if a default still has each value of the recorded one. An object may gain members.
-fn keeps(current: &Value, recorded: &Value) -> bool {
+fn keeps(current: &Value, recorded: &Value, migrated: &[&str]) -> bool {
     match recorded.as_object() {
         Some(members) => members.iter().all(|(name, inner)| {
-            OF_MODELS.contains(&name.as_str()) || keeps(&current[name], inner)
+            migrated.contains(&name.as_str()) || keeps(&current[name], inner, migrated)
         }),
         None => current == recorded,
     }
@@ -46,12 +46,14 @@ fn a_default_changes_only_with_a_migration() {
 
     for release in Release::with("defaults.json") {
         let recorded: Value = release.json("defaults.json");
+        let of_models: &[&str] = if release.is_before_0_2() { &OF_MODELS } else { &[] };
         for (path, default) in recorded.as_object().unwrap() {
             let current = &defaults[path];
             let name = path.rsplit('/').next().unwrap();
             let is_migrated = release.0.ends_with("ea13f82") && MIGRATED.contains(&name)
-                || OF_MODELS.contains(&name);
-            assert!(keeps(current, default) || is_migrated, "{path}: {default} is now {current}");
+                || of_models.contains(&name);
+            let is_kept = keeps(current, default, of_models);
+            assert!(is_kept || is_migrated, "{path}: {default} is now {current}");
         }
     }
 }

@@ -40,12 +40,13 @@ fn corrections(release: &Release, argument: &str) -> &'static [&'static str] {
 #[test]
 fn scenario_files_have_the_results_of_their_release() {
     for release in Release::all() {
+        let is_old = release.is_before_0_2();
         for (argument, recorded) in release.current::<BTreeMap<String, Recorded>>("runs.json") {
             let corrections = corrections(&release, &argument);
             let argument = release.path(&argument);
             let scenario = shipped().load(&argument).unwrap();
             let mut scenario = scenario.with_sets(corrections).unwrap();
-            if scenario.value()["systems"][0]["config"]["profile"] == "etcd" {
+            if is_old && scenario.value()["systems"][0]["config"]["profile"] == "etcd" {
                 // The changelog's step for runs from before followers forwarded writes.
                 scenario = scenario.with_sets(&["config.forwards_writes=false"]).unwrap();
             }
@@ -60,7 +61,7 @@ fn scenario_files_have_the_results_of_their_release() {
             // Since 0.2.0, a wide search draws less for these protocols, so their runs differ.
             let is_narrowed =
                 ["elasticsearch", "lease", "primary-backup"].contains(&prepared.protocol);
-            if argument.contains("/templates/") && is_narrowed {
+            if is_old && argument.contains("/templates/") && is_narrowed {
                 continue;
             }
             let counts = run.outcome.history.counts();

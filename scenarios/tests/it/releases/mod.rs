@@ -68,6 +68,12 @@ impl Release {
         self.json::<Value>("failures/found.json")["format"] == "partitura-failure/1"
     }
 
+    /// True for 0.1.0 to 0.1.9. The earliest of them don't state their version in any file.
+    fn is_before_0_2(&self) -> bool {
+        let failure: Value = self.json("failures/found.json");
+        failure["release"].as_str().is_none_or(|version| version.starts_with("0.1."))
+    }
+
     /// A file with the current names.
     fn current<T: DeserializeOwned>(&self, file: &str) -> T {
         let text = self.text(file);

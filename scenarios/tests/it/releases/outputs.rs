@@ -71,6 +71,7 @@ fn is_former_remark(command: &str, key: &str) -> bool {
 fn json_outputs_keep_their_keys_and_types() {
     for release in Release::with("outputs.json") {
         let folder = release.copy();
+        let is_old = release.is_before_0_2();
         for output in release.json::<Vec<Output>>("outputs.json") {
             let printed = Printed::of(&folder, &output.command);
             assert!([0, 1, 3].contains(&printed.code), "{}: {}", output.command, printed.notes);
@@ -87,11 +88,10 @@ fn json_outputs_keep_their_keys_and_types() {
                 Some(path) => keys.iter().any(|found| found.starts_with(path)),
                 None => keys.contains(key),
             };
-            let is_lost = |key: &&String| {
-                !is_kept(key)
-                    && !is_corrected(&output.command, key)
-                    && !is_former_remark(&output.command, key)
+            let is_retired = |key: &str| {
+                is_corrected(&output.command, key) || is_former_remark(&output.command, key)
             };
+            let is_lost = |key: &&String| !(is_kept(key) || is_old && is_retired(key));
             let lost: Vec<_> = output.keys.iter().filter(is_lost).collect();
             assert!(lost.is_empty(), "{}: {lost:?}", output.command);
         }
