@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 
 use sim_engine::{
-    Duration, Instant, InvariantInfo, InvariantKind, Key, NodeId, Operation, Recovery, Violation,
+    Delivery, Duration, Excuse, Instant, InvariantInfo, InvariantKind, Key, NodeId, Operation,
+    Recovery, Violation,
 };
 
+use super::partners::Partners;
 use crate::dynamo::DynamoNode;
 use crate::dynamo::config::DynamoConfig;
 use crate::dynamo::server::Server;
@@ -24,6 +26,10 @@ pub(super) const INFO: InvariantInfo = InvariantInfo {
     short: "replicas converge after recovery",
 };
 
+/// Two homes miss each other for this many times the usual spreading time with a probability of
+/// less than e^-20.
+const UNLUCKY: u64 = 10;
+
 fn replies(config: &DynamoConfig, delays: Delays) -> Replies {
     Replies::of_two_round_trips(config.client_times(), delays)
 }
@@ -31,10 +37,19 @@ fn replies(config: &DynamoConfig, delays: Delays) -> Replies {
 /// Returns the time until a version is on all homes; `None` without anti-entropy. It can become a
 /// hint, wait for the handoff, and then pass from home to home.
 fn spreading_time(config: &DynamoConfig, delays: Delays) -> Option<Duration> {
-    let round = delays.round_trip();
-    let comparison = config.anti_entropy_interval?.times(2) + round.times(3);
-    let handoff = config.stand_in_after + config.handoff_interval + round.times(2);
-    Some(handoff.times(config.sloppy_quorum.into()) + comparison.times(config.replicas - 1))
+    let comparison = config.anti_entropy_interval?.times(2) + comparison_time(delays);
+    Some(handoff_time(config, delays) + comparison.times(config.replicas - 1))
+}
+
+/// Returns the time that two homes need to descend their hash trees and exchange keys.
+fn comparison_time(delays: Delays) -> Duration {
+    delays.round_trip().times(3)
+}
+
+/// Returns the time until a version that can become a hint is on a home.
+fn handoff_time(config: &DynamoConfig, delays: Delays) -> Duration {
+    let handoff = config.stand_in_after + config.handoff_interval + delays.round_trip().times(2);
+    handoff.times(config.sloppy_quorum.into())
 }
 
 /// Returns the time that both liveness properties need.
@@ -101,16 +116,24 @@ impl RecoveryInvariant<DynamoNode> for Convergence {
             let why = format!("{one} and {two} still have different versions");
             return Err(Violation::new(why, [recovery.event]));
         }
-        for server in recovered_servers(recovery) {
-            let mut hints = recovery.durable(server).hints.keys();
-            if let Some((home, key)) = hints.find(|(home, _)| homes.contains(home)) {
-                let [name, home] = [server, *home].map(|id| nodes.name(id));
-                let why = format!("{name} still has a hint of {key} for {home}");
-                return Err(Violation::new(why, [recovery.event]));
-            }
-        }
+        check_hints(recovery)?;
         Ok(to_u64(keys.len()))
     }
+}
+
+/// Checks that no recovered server has a hint for a recovered home.
+fn check_hints(recovery: &Recovery<'_, DynamoNode>) -> Result<(), Violation> {
+    let nodes = recovery.node_list();
+    let homes = recovered_homes(recovery);
+    for server in recovered_servers(recovery) {
+        let mut hints = recovery.durable(server).hints.keys();
+        if let Some((home, key)) = hints.find(|(home, _)| homes.contains(home)) {
+            let [name, home] = [server, *home].map(|id| nodes.name(id));
+            let why = format!("{name} still has a hint of {key} for {home}");
+            return Err(Violation::new(why, [recovery.event]));
+        }
+    }
+    Ok(())
 }
 
 /// Returns `true` if the last put has had the time to reach all homes.
@@ -129,24 +152,37 @@ fn is_quiet(recovery: &Recovery<'_, DynamoNode>) -> bool {
 pub(super) struct HomesCatchUp {
     /// The versions on recovered homes, and in hints for them, when the recovery began.
     due: BTreeMap<Key, Siblings>,
+    /// The versions that each recovered home had then.
+    on_homes: BTreeMap<NodeId, BTreeMap<Key, Siblings>>,
+    partners: Partners,
 }
 
 impl RecoveryInvariant<DynamoNode> for HomesCatchUp {
     const NAME: &'static str = INFO.name;
+    const READS_DELIVERIES: bool = true;
 
     fn suspension(recovery: &Recovery<'_, DynamoNode>) -> Option<String> {
         Convergence::suspension(recovery)
     }
 
+    fn note_delivery(&mut self, delivery: &Delivery<'_, DynamoNode>, _: bool) {
+        self.partners.note_delivery(delivery);
+    }
+
     fn begin(&mut self, recovery: &Recovery<'_, DynamoNode>) {
         self.due.clear();
+        self.on_homes.clear();
         let config = recovery.config();
+        self.partners =
+            Partners::since(recovery.at + handoff_time(config, Delays::usual(recovery)));
+
         // A home that has removed a tombstone cannot show that it had the deleted versions.
         let tombstones_expire = Instant::ZERO + config.tombstone_grace <= recovery.window.until;
         if config.anti_entropy_interval.is_none() || tombstones_expire {
             return;
         }
         let homes = recovered_homes(recovery);
+        self.on_homes.extend(homes.iter().map(|id| (*id, recovery.durable(*id).keys.clone())));
         for server in recovered_servers(recovery) {
             let disk = recovery.durable(server);
             let hints = disk.hints.iter().filter(|((home, _), _)| homes.contains(home));
@@ -158,19 +194,68 @@ impl RecoveryInvariant<DynamoNode> for HomesCatchUp {
     }
 
     fn check(&self, recovery: &Recovery<'_, DynamoNode>) -> Result<u64, Violation> {
+        self.check_versions(recovery).inspect_err(|_| {
+            if let Some(why) = self.bad_luck(recovery) {
+                recovery.excuse(Excuse::Time(why));
+            }
+        })
+    }
+}
+
+impl HomesCatchUp {
+    /// Returns why the recovery needs more time, if two homes may have missed each other by chance.
+    fn bad_luck(&self, recovery: &Recovery<'_, DynamoNode>) -> Option<String> {
+        // Hints don't depend on partners.
+        if is_quiet(recovery) && check_hints(recovery).is_err() {
+            return None;
+        }
+
+        let delays = Delays::usual(recovery);
+        let homes = recovered_homes(recovery);
+        let mut have_all_met = true;
+        for (one, other) in homes.iter().flat_map(|one| homes.iter().map(move |it| (*one, *it))) {
+            let began = self.partners.first_comparison(one, other);
+            let have_met = began.is_some_and(|at| at + comparison_time(delays) <= recovery.at);
+            have_all_met &= have_met || one == other;
+
+            // Chance doesn't explain a comparison that has left a version behind.
+            let offered = self.on_homes.get(&other).filter(|_| have_met);
+            if offered.is_some_and(|versions| check_home(recovery, one, versions).is_err()) {
+                return None;
+            }
+        }
+        if have_all_met {
+            return None;
+        }
+
+        let need = spreading_time(recovery.config(), delays)?.times(UNLUCKY);
+        too_slow("anti-entropy", need, recovery.window.length())
+    }
+
+    fn check_versions(&self, recovery: &Recovery<'_, DynamoNode>) -> Result<u64, Violation> {
         let equal_keys = Convergence.check(recovery)?;
         for home in recovered_homes(recovery) {
-            for (key, due) in &self.due {
-                let stored = recovery.durable(home).keys.get(key).cloned().unwrap_or_default();
-                let mut merged = stored.clone();
-                merged.merge(due, recovery.config().versions);
-                if let Some(version) = merged.iter().find(|version| !stored.contains(version.dot)) {
-                    let name = recovery.node_list().name(home);
-                    let why = format!("{name} still lacks {key}={version}");
-                    return Err(Violation::new(why, [recovery.event]));
-                }
-            }
+            check_home(recovery, home, &self.due)?;
         }
         Ok(equal_keys.max(to_u64(self.due.len())))
     }
+}
+
+/// Checks that a home has each of these versions, or one that replaces it.
+fn check_home(
+    recovery: &Recovery<'_, DynamoNode>,
+    home: NodeId,
+    versions: &BTreeMap<Key, Siblings>,
+) -> Result<(), Violation> {
+    for (key, due) in versions {
+        let stored = recovery.durable(home).keys.get(key).cloned().unwrap_or_default();
+        let mut merged = stored.clone();
+        merged.merge(due, recovery.config().versions);
+        if let Some(version) = merged.iter().find(|version| !stored.contains(version.dot)) {
+            let name = recovery.node_list().name(home);
+            let why = format!("{name} still lacks {key}={version}");
+            return Err(Violation::new(why, [recovery.event]));
+        }
+    }
+    Ok(())
 }

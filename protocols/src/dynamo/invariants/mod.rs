@@ -2,6 +2,7 @@
 
 mod convergence;
 mod disks;
+mod partners;
 mod quorums;
 mod reads;
 mod versions;

@@ -136,6 +136,44 @@ fn a_home_catches_up_although_puts_go_on() {
 }
 
 #[test]
+fn homes_that_miss_each_other_by_chance_get_more_time() {
+    let config = json!({"anti_entropy_interval": "300ms", "sloppy_quorum": false});
+    let nodes = json!([servers(3), {"name": "c1", "role": {"client": {"contact": "n1"}}}]);
+    let steps = json!([
+        write("10ms", "c1", "x", 1),
+        {"at": "100ms", "do": {"crash": {"node": "n2"}}},
+        {"at": "100ms", "do": {"crash": {"node": "n3"}}},
+        admin("110ms", "n1", &json!({"delete": {"key": "x"}})),
+        {"at": "300ms", "do": {"recover": {"nodes": ["n1", "n3"], "within": "1600ms"}}}
+    ]);
+    let folder = story("dynamo", &config, &nodes, &steps);
+    let sweep = "sweep s.json --seeds 300";
+
+    // In some seeds, n1 and n3 both pick n2 for every comparison within the limit.
+    assert_result(&folder, sweep, 0, "✓ passed");
+    assert_result(&folder, &format!("{sweep} --mutant ignore-tombstones"), 1, "300 of 300");
+}
+
+#[test]
+fn a_comparison_that_repairs_nothing_gets_no_more_time() {
+    let config = json!({"anti_entropy_interval": "30ms", "sloppy_quorum": false, "replicas": 7});
+    let nodes = json!([servers(7), {"name": "c1", "role": {"client": {"contact": "n1"}}}]);
+    let steps = json!([
+        write("10ms", "c1", "x", 1),
+        {"at": "100ms", "do": {"crash": {"node": "n3"}}},
+        admin("110ms", "n1", &json!({"delete": {"key": "x"}})),
+        {"at": "300ms", "do": {"recover": {"nodes": "server", "within": "1s"}}}
+    ]);
+    let folder = story("dynamo", &config, &nodes, &steps);
+    assert_result(&folder, "sweep s.json --seeds 100", 0, "✓ passed");
+
+    for seed in 0..20 {
+        let run = format!("s.json --seed {seed} --mutant ignore-tombstones");
+        assert_result(&folder, &run, 1, "✕ violated convergence at 1300 ms");
+    }
+}
+
+#[test]
 fn a_primary_must_reach_a_majority_for_a_write_and_all_servers_after_recovery() {
     let folder = Folder::new("verdicts-primary");
     for (mutant, invariant) in
