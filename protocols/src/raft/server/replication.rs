@@ -161,10 +161,12 @@ impl Server {
                     leader.on_conflict(cx, position, (prev_index, hint_index, hint_term), out);
                 }
             }
-            AppendResult::Stale => {}
+            // The request is from an earlier term of this server, and so is its `context`. A read
+            // of this term can have the same ID.
+            AppendResult::Stale => return,
         }
 
-        // A rejection confirms the leadership, too: the peer has replied in this term.
+        // A conflict confirms the leadership, too: the peer has replied in this term.
         if reply.context != 0 {
             leader.on_read_ack(cx, from, reply.context, out);
         }
