@@ -89,6 +89,18 @@ fn a_successor_may_delete_the_keys_that_its_former_master_has_moved() {
     assert_result(&with_case("failover-undoes-migration"), &words, 0, "held resharding-keeps-keys");
 }
 
+/// In this seed, lost segments hold up the stream to a replica for a second before it takes over.
+#[test]
+fn a_successor_may_delete_earlier_values_of_the_moved_keys() {
+    let folder = Folder::new("verdicts-cluster");
+    assert!(folder.run("new redis-cluster --chaos --out s.json").status.success());
+    let words = "s.json --seed 22682 --set network.loss=5% --set expect.survives=null";
+    assert_result(&folder, words, 0, "held resharding-keeps-keys");
+
+    let early = format!("{words} --mutant close-early");
+    assert_result(&folder, &early, 1, "✕ violated resharding-keeps-keys");
+}
+
 /// The facts and the flags of each of these mutants are consistent with its decision.
 #[test]
 fn a_decision_is_judged_by_messages_disks_and_time() {

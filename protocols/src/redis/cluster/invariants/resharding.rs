@@ -41,6 +41,8 @@ pub(super) struct ReshardingKeepsKeys {
     /// The slot whose keys an administrator has just asked each node for.
     listings: VecMap<NodeId, u16>,
     successors: Vec<Successor>,
+    /// The keys that each node had at its last promotion.
+    inherited: VecMap<NodeId, Keyspace>,
     interruptions: Interruptions,
     imports: Imports,
     reused_votes: ReusedVotes,
@@ -138,6 +140,14 @@ impl ReshardingKeepsKeys {
         })
     }
 
+    /// True if `node` got this item from its former master, which has moved the key since. A
+    /// replica that lags behind has an earlier value than the one that was moved.
+    fn is_outdated(&self, node: NodeId, key: Key, item: &Item) -> bool {
+        self.inherited.get(&node).is_some_and(|keys| keys.get(key) == Some(item))
+            && !self.moved.contains_key(&(node, key))
+            && self.emptied.contains(&slot_of(key))
+    }
+
     /// Checks the `items` that the node of this step had before `owner` claimed their slots, given
     /// the `keys` that it has now.
     fn check(
@@ -154,6 +164,7 @@ impl ReshardingKeepsKeys {
             let limit = match self.move_of(look.node, *key) {
                 Some(moved) if moved.item == *item || moved.old_copy == Some(*item) => continue,
                 Some(Moved { old_copy: Some(_), .. }) => Some(OLD_SNAPSHOT.reason),
+                Some(_) if self.is_outdated(look.node, *key, item) => continue,
                 _ => self.limit_of_unmoved_key(slot_of(*key), owner, look),
             };
             lost.entry(limit).or_default().push(slot_of(*key));
@@ -292,6 +303,11 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
                 self.migrated.extend(slot);
                 self.imported.extend(slot.map(|slot| (look.node, slot)));
                 self.exercised += 1;
+            }
+            if let Fact::IdChange { cause: "promotion", .. } = fact
+                && let Some(node) = member(look.memory(look.node))
+            {
+                self.inherited.insert(look.node, node.server.keyspace().clone());
             }
         }
 
