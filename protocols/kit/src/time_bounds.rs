@@ -17,6 +17,18 @@ use sim_engine::{DiskSpec, Duration, Link, Node, Recovery};
 use crate::invariants::{reply_limit, too_slow};
 use crate::role::ClientTimes;
 
+/// The highest message loss, per million, that retries are expected to make up for in time. Beyond
+/// it, no liveness property has a worst case.
+pub const LOSS_MAX: u32 = 50_000;
+
+/// Returns a reason for suspension if the network loses any messages without a fault. This suits a
+/// property that a few losses can break at any time, because they look like a failed node or make
+/// TCP back off.
+pub fn any_loss<N: Node>(recovery: &Recovery<'_, N>) -> Option<String> {
+    let is_lossy = recovery.usual_link().loss > 0;
+    is_lossy.then(|| "the network loses messages at all times".to_owned())
+}
+
 /// The longest durations without faults.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]

@@ -4,8 +4,8 @@ use std::fmt::Debug;
 use std::marker::PhantomData;
 
 use sim_engine::{
-    Duration, Ended, Ending, Instant, Invariant, InvariantInfo, InvariantKind, Look, Node, NodeId,
-    OperationRecord, Phase, Reads, Recovery, Violation, Window,
+    Duration, Ended, Ending, Excuse, Instant, Invariant, InvariantInfo, InvariantKind, Look, Node,
+    NodeId, OperationRecord, Phase, Reads, Recovery, Violation, Window,
 };
 
 use super::hindrance::Hindrance;
@@ -13,6 +13,7 @@ use super::lasting::{lasting_state, stuck_client};
 use super::requirements::{Shortfall, Surroundings};
 
 use crate::service::{Service, ServiceNode};
+use crate::time_bounds::LOSS_MAX;
 
 /// A node type whose protocol makes progress under certain conditions. A [`Service`] implements
 /// [`RecoveringService`] instead.
@@ -167,7 +168,7 @@ impl RecoveryWatch {
     /// Returns `true` at the end of a recovery, unless a fault has remained in it. `unmet` returns
     /// why progress is not guaranteed, and is also called with other time limits and networks. If
     /// its reason depends on those, the recovery is judged, and a failure has an
-    /// [`Excuse`](sim_engine::Excuse).
+    /// [`Excuse`]. So does any failure with a message loss above [`LOSS_MAX`].
     pub fn judges<N: Node>(
         &mut self,
         recovery: &Recovery<'_, N>,
@@ -195,6 +196,8 @@ impl RecoveryWatch {
         recovery.allow_repetition();
         if let Some(excuse) = self.shortfall.excuse(recovery.at) {
             recovery.excuse(excuse);
+        } else if actual.link.loss > LOSS_MAX {
+            recovery.excuse(Excuse::NoBound("the message loss is too high".to_owned()));
         }
         self.suspension_at_end = suspension;
         self.suspension_at_end.is_none()

@@ -26,6 +26,7 @@ use sim_engine::{
 
 use super::progress::{round_trip, too_slow};
 use super::recovery::{Recovers, RecoveryWatch, check_waits, reply_limit};
+use crate::time_bounds::any_loss;
 
 /// The description of [`OperationsSucceed`].
 pub const OPERATIONS_SUCCEED: InvariantInfo = InvariantInfo {
@@ -236,8 +237,8 @@ impl<N: Recovers> Invariant<N> for OperationsSucceed<N> {
         if !self.watch.is_due(recovery) || check_waits(recovery).is_err() {
             return Ok(());
         }
-        if recovery.usual_link().loss > 0 {
-            recovery.excuse(Excuse::NoBound("the network loses messages at all times".to_owned()));
+        if let Some(why) = any_loss(recovery) {
+            recovery.excuse(Excuse::NoBound(why));
         }
         let settling_time = N::settling_time(recovery);
         let settled = recovery.window.since + settling_time;

@@ -16,7 +16,7 @@ use crate::atomic_commit::evidence::participant;
 use crate::atomic_commit::message::RESTARTED;
 use crate::atomic_commit::roles::CommitRole;
 use crate::atomic_commit::{CommitNode, Server};
-use crate::kit::time_bounds::{Delays, Timeout};
+use crate::kit::time_bounds::{Delays, Timeout, any_loss};
 use crate::kit::{RecoveringService, impairment, round_trip, servers, too_slow};
 
 type Recovery<'a> = sim_engine::Recovery<'a, CommitNode>;
@@ -53,10 +53,8 @@ pub(in crate::atomic_commit) fn recovery_time(
 
 /// Returns why a timeout can abort a transaction without any fault.
 fn short_timeout(recovery: &Recovery<'_>) -> Option<String> {
-    if recovery.usual_link().loss > 0 {
-        return Some("the network loses messages at all times".to_owned());
-    }
-    timeouts(recovery.config(), Delays::usual(recovery)).into_iter().find_map(Timeout::suspension)
+    let timeouts = timeouts(recovery.config(), Delays::usual(recovery));
+    any_loss(recovery).or_else(|| timeouts.into_iter().find_map(Timeout::suspension))
 }
 
 /// A reply can wait for old transactions to be decided, and for its client to repeat the request.

@@ -15,6 +15,7 @@ use crate::atomic_commit::message::Message;
 use crate::atomic_commit::roles::CommitRole;
 use crate::atomic_commit::state::{Plan, Txn};
 use crate::atomic_commit::{CommitNode, Server};
+use crate::kit::time_bounds::any_loss;
 use crate::kit::{RecoveryWatch, impairment, round_trip, too_slow};
 
 type Recovery<'a> = sim_engine::Recovery<'a, CommitNode>;
@@ -89,12 +90,10 @@ fn learnable(node: NodeId, recovery: &Recovery<'_>) -> Vec<(NodeId, Txn)> {
 fn suspension(recovery: &Recovery<'_>) -> Option<String> {
     let config = recovery.config();
     let link = recovery.usual_link();
-    if link.loss > 0 {
-        return Some("the network loses messages at all times".to_owned());
-    }
     let inquiries = decision_time(config, recovery.node_list(), link, recovery.usual_disk());
     let timeouts = config.vote_timeout + config.resend + config.lock_timeout;
-    too_slow("a decision", inquiries.max(timeouts.times(2)), recovery.window.length())
+    let need = inquiries.max(timeouts.times(2));
+    any_loss(recovery).or_else(|| too_slow("a decision", need, recovery.window.length()))
 }
 
 impl Invariant<CommitNode> for DecisionsSpread {

@@ -2,6 +2,7 @@
 
 use sim_engine::{DiskSpec, Duration, Link, NodeList, Recovery};
 
+use crate::kit::time_bounds::LOSS_MAX;
 use crate::kit::{servers, to_u64, too_slow};
 use crate::raft::RaftNode;
 use crate::raft::config::RaftConfig;
@@ -18,8 +19,6 @@ const RACES: u64 = 3;
 const BAD_LUCK: u64 = 20;
 /// A race for terms that can last longer than this counts as endless.
 const RACE_MAX: Duration = Duration::secs(3_600);
-/// The tolerated message loss per million.
-const LOSS_MAX: u32 = 50_000;
 
 /// The settings, sizes and delays that determine how fast a cluster makes progress.
 #[derive(Clone, Copy, Debug)]

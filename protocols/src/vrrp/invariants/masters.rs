@@ -3,7 +3,7 @@
 use sim_engine::{EventId, Instant, Look, NodeId, Reads, Recovery, VecMap, Violation};
 
 use super::{ONE_MASTER, disturbance, election_time, hosts};
-use crate::kit::time_bounds::Delays;
+use crate::kit::time_bounds::{Delays, any_loss};
 use crate::kit::{RecoveringService, RecoveryInvariant, RecoveryWatch, too_slow};
 use crate::vrrp::VrrpNode;
 use crate::vrrp::message::Fact;
@@ -76,6 +76,7 @@ impl RecoveryInvariant<VrrpNode> for OneMaster {
             }
             let need = election_time(recovery.config(), Delays::usual(recovery));
             disturbance(recovery)
+                .or_else(|| any_loss(recovery))
                 .or_else(|| too_slow("an election", need, recovery.window.length()))
         };
         watch.judges(recovery, &suspension)

@@ -47,6 +47,39 @@ fn a_cache_is_not_blamed_for_a_lost_message_but_a_deaf_one_is() {
     assert_result(&folder_with(&file), &deaf, 1, "`caches-rejoin` was violated");
 }
 
+/// In this seed, a lost segment makes TCP wait for two more minutes.
+#[test]
+fn a_blocked_connection_gets_more_time_but_a_stuck_shard_does_not_pass() {
+    let folder = template("elasticsearch");
+    let lossy = "f.json --set network.loss=0.5% --set expect.survives=null";
+    let run = format!("run {lossy} --seed 17995697760383");
+    assert_result(&folder, &run, 0, "`requests-answered` was late");
+
+    let stuck = format!("sweep {lossy} --seeds 100 --mutant allocation-without-retries");
+    assert_result(&folder, &stuck, 3, "did not recover");
+}
+
+#[test]
+fn lost_messages_that_look_like_a_failed_node_violate_nothing() {
+    for (system, seed) in [
+        ("swim", 5093),
+        ("chord", 20010),
+        ("vrrp", 20007),
+        ("redis-cluster", 20093),
+        ("zookeeper-lock", 9063),
+    ] {
+        let lossy = "--set network.loss=5% --set expect.survives=null";
+        let run = format!("run f.json --seed {seed} {lossy}");
+        assert_result(&template(system), &run, 0, "was late");
+    }
+}
+
+#[test]
+fn no_worst_case_is_known_if_many_messages_are_lost() {
+    let run = "run f.json --seed 6109 --set network.loss=20% --set expect.survives=null";
+    assert_result(&template("lease"), run, 0, "`requests-answered` was late");
+}
+
 #[test]
 fn conditional_updates_may_all_fail_on_a_lossy_network() {
     let file = json!({

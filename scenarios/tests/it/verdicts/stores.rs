@@ -117,6 +117,12 @@ fn hints_are_handed_off_after_recovery() {
     assert_result(&folder, "s.json", 0, "held convergence");
     let words = "s.json --mutant no-handoff-after-restart";
     assert_result(&folder, words, 1, "n4 still has a hint of x for n2");
+
+    // Hints don't depend on the choice of partners, so a stuck one gets no more time.
+    for seed in 0..20 {
+        let run = format!("{words} --seed {seed} --set config.anti_entropy_interval=150ms");
+        assert_result(&folder, &run, 1, "✕ violated convergence at 1300 ms");
+    }
 }
 
 #[test]
