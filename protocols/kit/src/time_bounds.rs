@@ -22,8 +22,7 @@ use crate::role::ClientTimes;
 pub const LOSS_MAX: u32 = 50_000;
 
 /// Returns a reason for suspension if the network loses any messages without a fault. This suits a
-/// property that a few losses can break at any time, because they look like a failed node or make
-/// TCP back off.
+/// property that has no worst case then. Others can use [`Recovery::excuse_losses`].
 pub fn any_loss<N: Node>(recovery: &Recovery<'_, N>) -> Option<String> {
     let is_lossy = recovery.usual_link().loss > 0;
     is_lossy.then(|| "the network loses messages at all times".to_owned())

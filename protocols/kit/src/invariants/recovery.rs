@@ -337,7 +337,7 @@ impl<N: Recovers> Invariant<N> for RequestsAnswered<N> {
         if !self.watch.is_due(recovery) {
             return Ok(());
         }
-        self.exercised += check_waits(recovery)?;
+        self.exercised += check_waits(recovery).inspect_err(|_| recovery.excuse_losses())?;
 
         let is_hindered = self.watch.hindrance.excuse(recovery.at).is_some();
         let has_excuse = is_hindered || self.watch.shortfall(recovery.at).is_some();

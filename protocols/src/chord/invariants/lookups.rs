@@ -98,6 +98,8 @@ impl RecoveryInvariant<Server> for LookupsComplete {
     }
 
     fn check(&self, recovery: &Recovery<'_, Server>) -> Result<u64, Violation> {
+        recovery.excuse_losses();
+
         let Some(&Command { origin, key }) = self.due.first() else { return Ok(self.due_count) };
         let origin = recovery.node_list().name(origin);
         let why = format!("{origin} has no reply to its lookup of key {key}");

@@ -5,7 +5,7 @@ use sim_engine::{Duration, InvariantInfo, NodeList, Recovery, Violation};
 use crate::chord::config::{ChordConfig, Role};
 use crate::chord::server::Server;
 use crate::chord::state::{CONTACT, Ring};
-use crate::kit::time_bounds::{Delays, Timeout, any_loss};
+use crate::kit::time_bounds::{Delays, Timeout};
 use crate::kit::{RecoveryInvariant, liveness, node_fault, to_u64, unsettled};
 
 pub(super) const INFO: InvariantInfo = liveness(
@@ -63,7 +63,6 @@ pub(super) fn unstable(recovery: &Recovery<'_, Server>, margin: Duration) -> Opt
     let need = stabilization(config, nodes, delays, down);
     node_fault(recovery, &[CONTACT])
         .or_else(|| reply_timeout(config, delays).suspension())
-        .or_else(|| any_loss(recovery))
         .or_else(|| unsettled(recovery, "stabilization", need + margin))
 }
 
@@ -78,6 +77,8 @@ impl RecoveryInvariant<Server> for RingConvergence {
     }
 
     fn check(&self, recovery: &Recovery<'_, Server>) -> Result<u64, Violation> {
+        recovery.excuse_losses();
+
         let nodes = recovery.node_list();
         let Ring(ring) = Ring::of(recovery.config(), nodes, |id| recovery.is_up(*id));
         for (peer, next) in ring.iter().zip(ring.iter().cycle().skip(1)) {

@@ -194,6 +194,8 @@ impl RecoveryInvariant<DynamoNode> for HomesCatchUp {
     }
 
     fn check(&self, recovery: &Recovery<'_, DynamoNode>) -> Result<u64, Violation> {
+        recovery.excuse_losses();
+
         self.check_versions(recovery).inspect_err(|_| {
             if let Some(why) = self.bad_luck(recovery) {
                 recovery.excuse(Excuse::Time(why));

@@ -56,18 +56,24 @@ impl RecoveryInvariant<Node> for Convergence {
 impl Convergence {
     fn check_copies(&self, recovery: &Recovery<'_, Node>) -> Result<(), Violation> {
         let violation = |why| Violation::new(why, [recovery.event]);
+        // Lost messages can delay a join, but they don't explain started copies that differ.
+        let incomplete = |why| {
+            recovery.excuse_losses();
+            violation(why)
+        };
+
         let masters = masters(recovery);
         let [(_, master)] = masters[..] else {
-            return Err(violation(format!("the cluster has {} masters", masters.len())));
+            return Err(incomplete(format!("the cluster has {} masters", masters.len())));
         };
         let state = &master.parts.applied.state;
         let nodes = recovery.node_list();
         if let Some(outsider) = servers(nodes).find(|node| !state.nodes.contains_key(node)) {
-            return Err(violation(format!("{} has not joined the cluster", nodes.name(outsider))));
+            return Err(incomplete(format!("{} has not joined the cluster", nodes.name(outsider))));
         }
         let mut result = Ok(());
         for (shard, routing) in state.numbered_shards() {
-            let copies = started_copies(recovery, shard, routing).map_err(violation)?;
+            let copies = started_copies(recovery, shard, routing).map_err(incomplete)?;
             if let Err(why) = compare(recovery, routing, &copies) {
                 let exemption = self.lineage.split_of(shard);
                 result = Err(Violation { exemption, ..violation(why) });

@@ -9,7 +9,7 @@ use crate::elasticsearch::routing::ShardId;
 use crate::elasticsearch::server::Server;
 use crate::elasticsearch::state::{AllocationId, Shard, Voter};
 use crate::kit::quorum::majority;
-use crate::kit::time_bounds::{Delays, Replies, Timeout, any_loss};
+use crate::kit::time_bounds::{Delays, Replies, Timeout};
 use crate::kit::{
     RecoveringService, impairment, remaining, reply_limit, servers, to_u64, too_many_lost, too_slow,
 };
@@ -186,7 +186,6 @@ pub(super) fn suspension(
     impairment(recovery, &all)
         .or_else(|| intolerable_loss(recovery))
         .or_else(|| lacks_nodes(recovery.config(), nodes).map(str::to_owned))
-        .or_else(|| any_loss(recovery))
         .or_else(|| replies.suspension(recovery))
         .or_else(|| too_slow("a reply on a blocked link", backoff?, reply_limit(recovery)))
         .or_else(|| lost_voters(recovery))

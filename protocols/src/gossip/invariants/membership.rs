@@ -8,7 +8,7 @@ use crate::gossip::config::GossipConfig;
 use crate::gossip::facts::Fact;
 use crate::gossip::message::Health;
 use crate::gossip::node::Member;
-use crate::kit::time_bounds::{Delays, Timeout, any_loss};
+use crate::kit::time_bounds::{Delays, Timeout};
 use crate::kit::{Checked, FactInvariant, RecoveryInvariant, liveness, safety, to_u64, unsettled};
 
 /// `incarnation-order` excludes a death in an incarnation before a received refutation; this
@@ -82,13 +82,12 @@ impl RecoveryInvariant<Member> for MembershipConvergence {
         let config = Some(recovery.config()).filter(|config| config.swim)?;
         let need = detection_time(config, recovery.node_list().len());
         let timeout = ping_timeout(config, Delays::usual(recovery));
-        timeout
-            .suspension()
-            .or_else(|| any_loss(recovery))
-            .or_else(|| unsettled(recovery, "failure detection", need))
+        timeout.suspension().or_else(|| unsettled(recovery, "failure detection", need))
     }
 
     fn check(&self, recovery: &Recovery<'_, Member>) -> Result<u64, Violation> {
+        recovery.excuse_losses();
+
         let nodes = recovery.node_list();
         let truth =
             |id| if recovery.is_up(id) { (Health::Alive, "alive") } else { (Health::Dead, "dead") };

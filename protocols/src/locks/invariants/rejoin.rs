@@ -7,7 +7,6 @@ use sim_engine::{
 
 use super::timing::{Leaders, NO_LEADER, expiry_time, suspension};
 use super::{Delivery, Look, Recovery};
-use crate::kit::time_bounds::any_loss;
 use crate::kit::{RecoveryWatch, liveness, remaining, too_slow};
 use crate::locks::LockNode;
 use crate::locks::config::{Design, LockConfig};
@@ -75,7 +74,6 @@ fn obstacle(recovery: &Recovery<'_>, leaders: &Leaders) -> Option<String> {
         recovery.phase == Phase::Ends && leaders.is_changing(config.design, memories);
     let time = recovery.window.length();
     suspension(recovery)
-        .or_else(|| any_loss(recovery))
         .or_else(|| too_slow("a connection", expiry_time(config), time))
         .or_else(|| is_leaderless.then(|| NO_LEADER.to_owned()))
 }
@@ -138,6 +136,8 @@ impl Invariant<LockNode> for ClientsReconnect {
         if !self.watch.judges(recovery, &|it| obstacle(it, &self.leaders)) {
             return Ok(());
         }
+        recovery.excuse_losses();
+
         for (client, requests) in self.clients.iter() {
             let Some(event) = requests.repeated else { continue };
             self.exercised += 1;

@@ -3,7 +3,7 @@
 use sim_engine::{EventId, Instant, Look, NodeId, Reads, Recovery, VecMap, Violation};
 
 use super::{ONE_MASTER, disturbance, election_time, hosts};
-use crate::kit::time_bounds::{Delays, any_loss};
+use crate::kit::time_bounds::Delays;
 use crate::kit::{RecoveringService, RecoveryInvariant, RecoveryWatch, too_slow};
 use crate::vrrp::VrrpNode;
 use crate::vrrp::message::Fact;
@@ -76,7 +76,6 @@ impl RecoveryInvariant<VrrpNode> for OneMaster {
             }
             let need = election_time(recovery.config(), Delays::usual(recovery));
             disturbance(recovery)
-                .or_else(|| any_loss(recovery))
                 .or_else(|| too_slow("an election", need, recovery.window.length()))
         };
         watch.judges(recovery, &suspension)
@@ -87,6 +86,8 @@ impl RecoveryInvariant<VrrpNode> for OneMaster {
     }
 
     fn check(&self, recovery: &Recovery<'_, VrrpNode>) -> Result<u64, Violation> {
+        recovery.excuse_losses();
+
         let Some((why, adverts)) = self.defect(recovery) else { return Ok(1) };
         Err(Violation::new(why, adverts.into_iter().chain([recovery.event])))
     }

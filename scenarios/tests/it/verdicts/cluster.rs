@@ -101,6 +101,32 @@ fn a_successor_may_delete_earlier_values_of_the_moved_keys() {
     assert_result(&folder, &early, 1, "✕ violated resharding-keeps-keys");
 }
 
+#[test]
+fn an_earlier_migration_does_not_make_the_keys_of_a_successor_outdated() {
+    let admin =
+        |at, node, command| json!({"at": at, "do": {"admin": {"node": node, "command": command}}});
+    let reshard = |from, to| json!({"reshard": {"slot": 3300, "from": from, "to": to}});
+    let write = |at, value| json!({"at": at, "do": {"client": {"client": "c1", "operation": {"write": {"key": "{b}1", "value": value}}}}});
+    let steps = json!([
+        write("500ms", 1),
+        admin("1s", "c1", reshard("n1", "n2")),
+        admin("3s", "c1", reshard("n2", "n1")),
+        write("5s", 2),
+        {"at": "6s", "do": {"crash": {"node": "n1"}}},
+        admin("11s", "n2", json!("CLUSTER SETSLOT 3300 IMPORTING n4")),
+        admin("11100ms", "n2", json!("CLUSTER SETSLOT 3300 NODE n2")),
+    ]);
+    let config = json!({"repl_diskless_sync_delay": "0ms", "cluster": {"node_timeout": "1s", "replicas": 1}});
+    let file = json!({
+        "protocol": "redis-cluster", "config": config, "nodes": 6, "duration": "16s", "steps": steps,
+        "expect": {"exemptions": ["acknowledged-writes-survive"]},
+    });
+
+    let folder = Folder::new("verdicts-cluster");
+    folder.file("s.json", &file.to_string());
+    assert_result(&folder, "s.json", 1, "n4 loses slots 3300 and deletes their keys: 1");
+}
+
 /// The facts and the flags of each of these mutants are consistent with its decision.
 #[test]
 fn a_decision_is_judged_by_messages_disks_and_time() {

@@ -56,7 +56,21 @@ fn a_blocked_connection_gets_more_time_but_a_stuck_shard_does_not_pass() {
     assert_result(&folder, &run, 0, "`requests-answered` was late");
 
     let stuck = format!("sweep {lossy} --seeds 100 --mutant allocation-without-retries");
-    assert_result(&folder, &stuck, 3, "did not recover");
+    assert_result(&folder, &stuck, 1, "`copies-converge` was violated");
+}
+
+#[test]
+fn lost_messages_do_not_excuse_copies_that_differ() {
+    let run = "es-primary-failover@no-rollback --set expect={} --set network.loss=0.1%";
+    assert_result(&Folder::new("lossy"), run, 1, "✕ violated copies-converge");
+}
+
+#[test]
+fn a_failure_that_outlasts_the_extra_time_is_a_violation() {
+    let sweep = "sweep f.json --seeds 20 --set network.loss=1% --mutant swim-no-refutation";
+    for words in [sweep, &format!("{sweep} --randomize")] {
+        assert_result(&template("swim"), words, 1, "`membership-convergence` was violated");
+    }
 }
 
 #[test]
@@ -76,8 +90,8 @@ fn lost_messages_that_look_like_a_failed_node_violate_nothing() {
 
 #[test]
 fn no_worst_case_is_known_if_many_messages_are_lost() {
-    let run = "run f.json --seed 6109 --set network.loss=20% --set expect.survives=null";
-    assert_result(&template("lease"), run, 0, "`requests-answered` was late");
+    let sweep = "sweep f.json --seeds 30 --set network.loss=35%";
+    assert_result(&template("chord"), sweep, 3, "the message loss is too high");
 }
 
 #[test]

@@ -158,6 +158,16 @@ fn homes_that_miss_each_other_by_chance_get_more_time() {
     // In some seeds, n1 and n3 both pick n2 for every comparison within the limit.
     assert_result(&folder, sweep, 0, "✓ passed");
     assert_result(&folder, &format!("{sweep} --mutant ignore-tombstones"), 1, "300 of 300");
+
+    // A lost message can also cut a comparison short.
+    let lossy = format!("{sweep} --set network.loss=5%");
+    assert_result(&folder, &lossy, 0, "✓ passed");
+    assert_result(
+        &folder,
+        &format!("{lossy} --mutant ignore-tombstones"),
+        1,
+        "`convergence` was violated",
+    );
 }
 
 #[test]

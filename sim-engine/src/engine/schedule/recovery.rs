@@ -188,6 +188,7 @@ impl<N: Node> Simulation<N> {
             window,
             history: &self.history,
             declarations: &Declarations::default(),
+            doublings: self.invariants.overtime.doublings,
             lost: self.plan.lost.as_deref(),
             links: &self.network,
             link: Links::usual_link(&self.network),

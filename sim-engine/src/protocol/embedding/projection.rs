@@ -284,6 +284,7 @@ impl<P: Projection> Invariant<P::Host> for PerEmbedded<P> {
                 link: recovery.link,
                 retransmissions: recovery.retransmissions,
                 late_senders: recovery.late_senders,
+                doublings: recovery.doublings,
                 disk: recovery.disk,
                 nodes: &projected,
                 node_list: &check.node_list,

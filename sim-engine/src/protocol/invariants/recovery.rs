@@ -16,6 +16,10 @@ use crate::id::{EventId, NodeId};
 use crate::protocol::node::{History, Node, NodeList};
 use crate::time::{Duration, Instant};
 
+/// How often a recovery doubles before lost messages no longer explain a failure. If one check in a
+/// hundred fails by chance, four in a row practically never do.
+const LOSSY_DOUBLINGS: u32 = 3;
+
 /// A recovery: the nodes without faults, and the time limit for progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Window {
@@ -95,6 +99,8 @@ pub struct Recovery<'a, N: Node> {
     /// The client operations.
     pub history: &'a History,
     pub(crate) declarations: &'a Declarations,
+    /// How often the recovery has doubled its length.
+    pub(crate) doublings: u32,
     /// `None` unless the recovery is an epilogue.
     pub(crate) lost: Option<&'a [NodeId]>,
     pub(crate) links: &'a dyn Links,
@@ -113,6 +119,15 @@ impl<'a, N: Node> Recovery<'a, N> {
     pub fn excuse(&self, excuse: Excuse) {
         let earlier = self.declarations.excuse.take();
         self.declarations.excuse.set(earlier.max(Some(excuse)));
+    }
+
+    /// Declares that a few lost messages can make this check fail, for example because they look
+    /// like a failed node. On a network that loses messages at all times, the property is then only
+    /// violated if it still fails after eight times the limit.
+    pub fn excuse_losses(&self) {
+        if self.link.loss > 0 && self.doublings < LOSSY_DOUBLINGS {
+            self.excuse(Excuse::Time("the network loses messages at all times".to_owned()));
+        }
     }
 
     /// Declares that a check of the end that finds nothing to judge can be repeated, if the
@@ -139,6 +154,7 @@ impl<'a, N: Node> Recovery<'a, N> {
             window,
             history: self.history,
             declarations: self.declarations,
+            doublings: self.doublings,
             lost: self.lost,
             links: self.links,
             link,

@@ -3,7 +3,6 @@
 use sim_engine::{DiskSpec, Duration, Link, NodeId, Recovery};
 
 use super::strangers::joins;
-use crate::kit::time_bounds::any_loss;
 use crate::kit::{connection_fault, node_fault, too_slow};
 use crate::redis::invariants::{CRON, SNAPSHOT_MIN, server_fault};
 use crate::redis::own_config::Extremes;
@@ -144,5 +143,4 @@ pub(super) fn instability(recovery: &Recovery<'_, RedisNode>) -> Option<String> 
     let times = Times::of(recovery);
     suspension(recovery)
         .or_else(|| too_slow("a round trip", times.round_trip, times.round_trip_limit()))
-        .or_else(|| any_loss(recovery))
 }

@@ -10,6 +10,7 @@ use super::violation;
 use crate::kit::safety;
 use crate::redis::RedisNode;
 use crate::redis::admin::Admin;
+use crate::redis::cluster::Member;
 use crate::redis::cluster::evidence::{Step, files, member, packet, subcommand};
 use crate::redis::cluster::facts::ClusterFact;
 use crate::redis::cluster::known_limits::imports::Imports;
@@ -41,8 +42,7 @@ pub(super) struct ReshardingKeepsKeys {
     /// The slot whose keys an administrator has just asked each node for.
     listings: VecMap<NodeId, u16>,
     successors: Vec<Successor>,
-    /// The keys that each node had at its last promotion.
-    inherited: VecMap<NodeId, Keyspace>,
+    inheritances: Vec<Inheritance>,
     interruptions: Interruptions,
     imports: Imports,
     reused_votes: ReusedVotes,
@@ -69,6 +69,11 @@ struct Successor {
 }
 
 impl Successor {
+    /// The master that a master has replaced, even if its promotion isn't on the disk yet.
+    fn predecessor(&self) -> Option<NodeId> {
+        self.master.or_else(|| self.replaced.as_ref().map(|(master, _)| *master))
+    }
+
     fn note(&mut self, node: NodeId, file: &NodesConf) {
         let before = std::mem::replace(&mut self.master, file.master(node));
         if let (Some(before), None) = (before, self.master) {
@@ -76,6 +81,24 @@ impl Successor {
         } else if let Some((_, slots)) = &mut self.replaced {
             *slots = slots.within(&file.map.slots(node));
         }
+    }
+}
+
+/// What the memory of a node shows about its last promotion, before that has reached the disk.
+#[derive(Clone, Debug, Default)]
+struct Inheritance {
+    is_replica: bool,
+    /// The keys that it had before its first message as a master.
+    keys: Keyspace,
+}
+
+impl Inheritance {
+    fn note(&mut self, node: &Member) {
+        let is_master = node.is_master();
+        if self.is_replica && is_master {
+            self.keys = node.server.keyspace().clone();
+        }
+        self.is_replica = !is_master;
     }
 }
 
@@ -135,15 +158,15 @@ impl ReshardingKeepsKeys {
     /// A master that does not know of its successor yet still moves the keys that both have.
     fn move_of(&self, node: NodeId, key: Key) -> Option<&Moved> {
         self.moved.get(&(node, key)).or_else(|| {
-            let (predecessor, _) = self.successors.get(node.index())?.replaced.as_ref()?;
-            self.moved.get(&(*predecessor, key))
+            let predecessor = self.successors.get(node.index())?.predecessor()?;
+            self.moved.get(&(predecessor, key))
         })
     }
 
     /// True if `node` got this item from its former master, which has moved the key since. A
     /// replica that lags behind has an earlier value than the one that was moved.
     fn is_outdated(&self, node: NodeId, key: Key, item: &Item) -> bool {
-        self.inherited.get(&node).is_some_and(|keys| keys.get(key) == Some(item))
+        self.inheritances.get(node.index()).is_some_and(|it| it.keys.get(key) == Some(item))
             && !self.moved.contains_key(&(node, key))
             && self.emptied.contains(&slot_of(key))
     }
@@ -240,6 +263,10 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
 
     fn delivered(&mut self, delivery: &Delivery<'_, RedisNode>) {
         self.reused_votes.delivered(delivery);
+        let receiver = member(delivery.memory(delivery.to));
+        if let Some(node) = receiver {
+            slot(&mut self.inheritances, delivery.to).note(node);
+        }
 
         let claim = match (delivery.message, packet(delivery.message)) {
             (Message::Update(claim), _) => claim,
@@ -253,7 +280,7 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
                 return;
             }
         };
-        let Some(node) = member(delivery.memory(delivery.to)) else { return };
+        let Some(node) = receiver else { return };
         let keys = node.server.keyspace();
         if !keys.is_empty()
             && !node.conf().map.all_owners(&claim.slots, |owner| owner != Some(delivery.to))
@@ -300,14 +327,12 @@ impl Invariant<RedisNode> for ReshardingKeepsKeys {
             self.reused_votes.note_fact(look.node, fact);
             if let Fact::Cluster(ClusterFact::ImportClosed { slot, .. }) = fact {
                 let slot = u16::try_from(*slot).ok();
+                // The slot is back, so the node's earlier moves say nothing about its keys now.
+                self.moved
+                    .retain(|(source, key), _| (*source, Some(slot_of(*key))) != (look.node, slot));
                 self.migrated.extend(slot);
                 self.imported.extend(slot.map(|slot| (look.node, slot)));
                 self.exercised += 1;
-            }
-            if let Fact::IdChange { cause: "promotion", .. } = fact
-                && let Some(node) = member(look.memory(look.node))
-            {
-                self.inherited.insert(look.node, node.server.keyspace().clone());
             }
         }
 

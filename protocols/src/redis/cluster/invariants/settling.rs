@@ -132,6 +132,7 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
             return Ok(());
         }
         C::check_tables(recovery, &self.strangers).inspect_err(|_| self.exercised += 1)?;
+        recovery.excuse_losses();
         let result = self.condition.check(recovery, &self.epochs);
         if result.is_err()
             && let Some(why) =
