@@ -30,6 +30,10 @@ pub(super) struct ClientsReconnect {
     /// The time at which each client last heard from each server.
     replies: VecMap<(NodeId, NodeId), Instant>,
     leaders: Leaders,
+    /// Whether the servers were electing a leader at the last step of the recovery.
+    is_changing: bool,
+    /// When they last finished that in a recovery.
+    led_since: Instant,
     exercised: u64,
 }
 
@@ -66,15 +70,16 @@ fn attempt_time(config: &LockConfig) -> Duration {
     config.retry.times(2) + config.timeout
 }
 
-/// Progress needs a common leader, and the time to reach it.
-fn obstacle(recovery: &Recovery<'_>, leaders: &Leaders) -> Option<String> {
+/// Progress needs a common leader, and the time to reach it after its election.
+fn obstacle(recovery: &Recovery<'_>, leaders: &Leaders, led_since: Instant) -> Option<String> {
     let config = recovery.config();
     let memories = recovery.node_list().ids().map(|id| (id, recovery.memory(id)));
     let is_leaderless =
         recovery.phase == Phase::Ends && leaders.is_changing(config.design, memories);
-    let time = recovery.window.length();
+    let since = recovery.window.since;
+    let need = led_since.max(since).since(since) + expiry_time(config);
     suspension(recovery)
-        .or_else(|| too_slow("a connection", expiry_time(config), time))
+        .or_else(|| too_slow("a connection", need, recovery.window.length()))
         .or_else(|| is_leaderless.then(|| NO_LEADER.to_owned()))
 }
 
@@ -104,6 +109,13 @@ impl Invariant<LockNode> for ClientsReconnect {
     }
 
     fn look(&mut self, look: &Look<'_>) -> Result<(), Violation> {
+        let memories = look.node_list().ids().map(|id| (id, look.memory(id)));
+        let is_changing =
+            self.watch.is_on() && self.leaders.is_changing(look.config().design, memories);
+        if std::mem::replace(&mut self.is_changing, is_changing) {
+            self.led_since = look.at;
+        }
+
         if look.moment == Moment::Crash {
             self.clients.remove(&look.node);
         }
@@ -133,7 +145,7 @@ impl Invariant<LockNode> for ClientsReconnect {
                 self.clients.extend(clients.map(|client| (client, requests)));
             }
         }
-        if !self.watch.judges(recovery, &|it| obstacle(it, &self.leaders)) {
+        if !self.watch.judges(recovery, &|it| obstacle(it, &self.leaders, self.led_since)) {
             return Ok(());
         }
         recovery.excuse_losses();

@@ -179,6 +179,12 @@ fn conditional_updates_may_all_fail_on_a_slow_network() {
 }
 
 #[test]
+fn a_client_of_a_lock_gets_its_time_after_a_long_election() {
+    let run = "run f.json --randomize --seed 18001234570001";
+    assert_result(&template("zookeeper-lock"), run, 0, "`clients-reconnect` was late");
+}
+
+#[test]
 fn a_registry_gets_its_time_after_a_long_election() {
     let run = "run f.json --randomize --seed 21000102";
     assert_result(&template("zookeeper-registry"), run, 0, "passed");
