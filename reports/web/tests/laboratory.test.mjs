@@ -248,7 +248,7 @@ test("a link to a late moment keeps its story, also in the other language", asyn
   assert.equal(await digest(), played);
 });
 
-const RELEASES = { "0.1.6": "ea13f82", "0.1.7": "6c2bd4c", "0.1.9": "50a90ed" };
+const RELEASES = { "0.1.6": "ea13f82", "0.1.7": "6c2bd4c", "0.1.9": "50a90ed", "0.2.0": "c17eda5" };
 
 for (const [version, commit] of Object.entries(RELEASES)) {
   test(`the links of ${version} open the same runs`, async () => {

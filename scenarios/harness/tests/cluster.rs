@@ -98,12 +98,15 @@ fn idle_clients_reveal_a_replica_that_only_a_new_write_repairs() {
 
 #[test]
 fn the_failure_file_of_an_earlier_release_still_shows_its_mutant() {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/testdata/releases/50a90ed/cluster");
-    mirrors().regressions(folder).unwrap();
+    let releases = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/testdata/releases");
+    for commit in ["50a90ed", "c17eda5"] {
+        let folder = format!("{releases}/{commit}/cluster");
+        mirrors().regressions(&folder).unwrap();
 
-    let unchecked = cluster::<Mirror>(3).after_faults("all-catch-up", |_| ());
-    let report = unchecked.regressions(folder).unwrap_err().to_string();
-    assert!(report.contains("no longer violates `all-catch-up`"), "{report}");
+        let unchecked = cluster::<Mirror>(3).after_faults("all-catch-up", |_| ());
+        let report = unchecked.regressions(&folder).unwrap_err().to_string();
+        assert!(report.contains("no longer violates `all-catch-up`"), "{report}");
+    }
 }
 
 #[test]
