@@ -273,6 +273,7 @@ fn outcome(trace: &Trace) -> Outcome {
         suspended: None,
         is_undecided: false,
         overtime: None,
+        is_due_to_loss: false,
     };
     let violation = |event: &TraceEvent| {
         let EventKind::Violated { why, witness, .. } = &event.what else { return None };

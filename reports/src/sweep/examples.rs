@@ -77,6 +77,9 @@ pub struct Overdue {
     /// What was wrong at that check, if anything.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub why: String,
+    /// True if only lost messages keep that seed from a verdict. Such seeds come before longer ones.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_due_to_loss: bool,
 }
 
 /// The sentence about a property that held only after its time limit.
@@ -88,13 +91,16 @@ impl Overdue {
     /// The recovery of one seed.
     pub fn of_seed(seed: u64, invariant: &str, length: Duration, why: String) -> Self {
         let invariant = invariant.to_owned();
-        Self { seeds: 1, longest_seed: seed, longest_ms: length.as_millis(), invariant, why }
+        let longest_ms = length.as_millis();
+        Self { seeds: 1, longest_seed: seed, longest_ms, invariant, why, is_due_to_loss: false }
     }
 
     pub(super) fn sum(parts: [Option<Self>; 2]) -> Option<Self> {
         let seeds = parts.iter().flatten().map(|part| part.seeds).sum();
         let parts = parts.into_iter().flatten();
-        let longest = parts.max_by_key(|part| (part.longest_ms, Reverse(part.longest_seed)))?;
+        let longest = parts.max_by_key(|part| {
+            (part.is_due_to_loss, part.longest_ms, Reverse(part.longest_seed))
+        })?;
         Some(Self { seeds, ..longest })
     }
 }

@@ -103,10 +103,11 @@ impl SweepSummary {
             && has_shown_all
     }
 
-    /// True if a seed has not recovered under the settings of the file. They guarantee nothing, but
-    /// a bug would look the same. Drawn settings are meant to be too hard at times.
+    /// True if a seed has not recovered under the settings or the network of the file. They
+    /// guarantee nothing, but a bug would look the same. Drawn settings are meant to be too hard at
+    /// times.
     pub fn has_unjudged_failure(&self) -> bool {
-        self.unrecovered.is_some() && !self.is_randomized()
+        self.unrecovered.as_ref().is_some_and(|it| it.is_due_to_loss || !self.is_randomized())
     }
 
     /// True if an operation had to succeed, and neither a success nor a violation has occurred.

@@ -261,7 +261,7 @@ impl<N: Node> InvariantChecks<N> {
         let length = recovery.window.length();
         if let (Err(violation), Some(excuse)) = (&result, excuse)
             // A known limit is a better explanation than a slow network.
-            && (violation.exemption.is_none() || !matches!(excuse, Excuse::NoBound(_)))
+            && (violation.exemption.is_none() || !matches!(excuse, Excuse::Loss(_) | Excuse::NoBound(_)))
         {
             self.overtime.note_excuse(index, length, &violation.why, excuse);
             return Ok(());
@@ -331,6 +331,7 @@ impl<N: Node> InvariantChecks<N> {
                 suspended: self.suspension_reason(invariant.as_ref()),
                 is_undecided: invariant.is_undecided(),
                 overtime: None,
+                is_due_to_loss: false,
             };
             self.overtime.correct(index, &mut result);
             results.push(result);
@@ -343,6 +344,7 @@ impl<N: Node> InvariantChecks<N> {
                 suspended: None,
                 is_undecided: false,
                 overtime: None,
+                is_due_to_loss: false,
             });
         }
         results

@@ -38,6 +38,7 @@ struct Failure {
     length: Duration,
     /// What is wrong, and the excuse.
     why: String,
+    is_due_to_loss: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,13 +100,18 @@ impl Overtime {
     ) {
         let waiting =
             |most| if self.doublings < most { State::Waiting } else { State::Unrecovered };
+        let is_due_to_loss = matches!(excuse, Excuse::Loss(_));
         let (state, reason) = match excuse {
-            Excuse::NoBound(reason) => (waiting(UNBOUNDED_DOUBLINGS), reason),
+            Excuse::Loss(reason) | Excuse::NoBound(reason) => {
+                (waiting(UNBOUNDED_DOUBLINGS), reason)
+            }
             Excuse::Time(reason) => (waiting(DOUBLINGS_MAX), reason),
             Excuse::Cause(reason) => (State::Excused, reason),
         };
         self.set_open(index, state == State::Waiting);
-        self.failures.insert(index, Failure { state, length, why: format!("{defect}; {reason}") });
+
+        let why = format!("{defect}; {reason}");
+        self.failures.insert(index, Failure { state, length, why, is_due_to_loss });
     }
 
     fn set_open(&mut self, index: usize, is_open: bool) {
@@ -122,6 +128,7 @@ impl Overtime {
         if failure.state != State::Late && result.violation.is_none() {
             result.suspended = Some(failure.why.clone());
             result.is_undecided |= failure.state == State::Unrecovered;
+            result.is_due_to_loss = failure.is_due_to_loss;
         }
     }
 }

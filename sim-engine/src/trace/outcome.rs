@@ -108,6 +108,8 @@ pub struct InvariantResult {
     /// The length of the recovery at the last check of a liveness property that has failed at the
     /// time limit, but had an [`Excuse`](crate::Excuse). If the property held, it was late.
     pub overtime: Option<Duration>,
+    /// Whether it has no verdict only because of an [`Excuse::Loss`](crate::Excuse::Loss).
+    pub is_due_to_loss: bool,
 }
 
 /// A violated invariant in an outcome.

@@ -197,7 +197,7 @@ impl RecoveryWatch {
         if let Some(excuse) = self.shortfall.excuse(recovery.at) {
             recovery.excuse(excuse);
         } else if actual.link.loss > LOSS_MAX {
-            recovery.excuse(Excuse::NoBound("the message loss is too high".to_owned()));
+            recovery.excuse(Excuse::Loss("the message loss is too high".to_owned()));
         }
         self.suspension_at_end = suspension;
         self.suspension_at_end.is_none()

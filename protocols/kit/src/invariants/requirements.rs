@@ -32,6 +32,8 @@ pub(super) struct Shortfall {
     worst_case: Option<(Instant, String)>,
     /// Why the network or the disks allow no worst case.
     no_bound: Option<String>,
+    /// Why the loss of messages allows none, if they would have one without it.
+    loss: Option<String>,
 }
 
 impl Shortfall {
@@ -46,14 +48,21 @@ impl Shortfall {
         let reason = unmet(window, actual)?;
         let lasting = |length| Window { until: window.since + length, ..window.clone() };
         let longest = lasting(WORST_CASE_MAX.max(window.length()));
+        let lossless = Surroundings { link: Link { loss: 0, ..actual.link }, ..*actual };
         let mut surroundings = actual;
         if let Some(of_surroundings) = unmet(&longest, actual) {
             if let Some(suspension) = unmet(&longest, &PERFECT) {
                 return Some(suspension);
             }
-            self.no_bound = Some(of_surroundings);
-            surroundings = &PERFECT;
+            if let Some(of_delays) = unmet(&longest, &lossless) {
+                self.no_bound = Some(of_delays);
+                surroundings = &PERFECT;
+            } else {
+                self.loss = Some(of_surroundings);
+                surroundings = &lossless;
+            }
         }
+
         // The engine doubles the recovery, so a finer search would change nothing.
         let mut length = window.length().max(Duration::nanos(1));
         while length < WORST_CASE_MAX && unmet(&lasting(length), surroundings).is_some() {
@@ -66,7 +75,8 @@ impl Shortfall {
     /// The unmet requirement at this time, preferably one that no time would meet.
     pub(super) fn reason(&self, now: Instant) -> Option<&str> {
         let worst_case = self.worst_case.as_ref().filter(|(end, _)| now < *end);
-        self.no_bound.as_deref().or(worst_case.map(|(_, reason)| reason.as_str()))
+        let no_bound = self.no_bound.as_deref().or(self.loss.as_deref());
+        no_bound.or(worst_case.map(|(_, reason)| reason.as_str()))
     }
 
     /// The time by which the worst case has ended, if that is after the time limit.
@@ -78,7 +88,10 @@ impl Shortfall {
     pub(super) fn excuse(&self, now: Instant) -> Option<Excuse> {
         match &self.worst_case {
             Some((end, reason)) if now < *end => Some(Excuse::Time(reason.clone())),
-            Some(_) | None => self.no_bound.clone().map(Excuse::NoBound),
+            Some(_) | None => {
+                let loss = || self.loss.clone().map(Excuse::Loss);
+                self.no_bound.clone().map(Excuse::NoBound).or_else(loss)
+            }
         }
     }
 }

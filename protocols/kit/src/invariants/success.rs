@@ -238,7 +238,7 @@ impl<N: Recovers> Invariant<N> for OperationsSucceed<N> {
             return Ok(());
         }
         if let Some(why) = any_loss(recovery) {
-            recovery.excuse(Excuse::NoBound(why));
+            recovery.excuse(Excuse::Loss(why));
         }
         let settling_time = N::settling_time(recovery);
         let settled = recovery.window.since + settling_time;

@@ -116,18 +116,22 @@ impl RecoveryInvariant<DynamoNode> for Convergence {
             let why = format!("{one} and {two} still have different versions");
             return Err(Violation::new(why, [recovery.event]));
         }
-        check_hints(recovery)?;
+        check_hints(recovery, |_, _, _| true)?;
         Ok(to_u64(keys.len()))
     }
 }
 
-/// Checks that no recovered server has a hint for a recovered home.
-fn check_hints(recovery: &Recovery<'_, DynamoNode>) -> Result<(), Violation> {
+/// Checks that no recovered server has a hint for a recovered home that it should have handed off.
+fn check_hints(
+    recovery: &Recovery<'_, DynamoNode>,
+    is_due: impl Fn(NodeId, &(NodeId, Key), &Siblings) -> bool,
+) -> Result<(), Violation> {
     let nodes = recovery.node_list();
     let homes = recovered_homes(recovery);
     for server in recovered_servers(recovery) {
-        let mut hints = recovery.durable(server).hints.keys();
-        if let Some((home, key)) = hints.find(|(home, _)| homes.contains(home)) {
+        let mut hints = recovery.durable(server).hints.iter();
+        let stuck = hints.find(|(id, hint)| homes.contains(&id.0) && is_due(server, id, hint));
+        if let Some(((home, key), _)) = stuck {
             let [name, home] = [server, *home].map(|id| nodes.name(id));
             let why = format!("{name} still has a hint of {key} for {home}");
             return Err(Violation::new(why, [recovery.event]));
@@ -154,6 +158,8 @@ pub(super) struct HomesCatchUp {
     due: BTreeMap<Key, Siblings>,
     /// The versions that each recovered home had then.
     on_homes: BTreeMap<NodeId, BTreeMap<Key, Siblings>>,
+    /// The hints that each recovered server had then, by home and key.
+    hints: BTreeMap<NodeId, BTreeMap<(NodeId, Key), Siblings>>,
     partners: Partners,
 }
 
@@ -176,9 +182,14 @@ impl RecoveryInvariant<DynamoNode> for HomesCatchUp {
         self.partners =
             Partners::since(recovery.at + handoff_time(config, Delays::usual(recovery)));
 
+        if config.anti_entropy_interval.is_none() {
+            return;
+        }
+        let servers = recovered_servers(recovery).into_iter();
+        self.hints = servers.map(|id| (id, recovery.durable(id).hints.clone())).collect();
+
         // A home that has removed a tombstone cannot show that it had the deleted versions.
-        let tombstones_expire = Instant::ZERO + config.tombstone_grace <= recovery.window.until;
-        if config.anti_entropy_interval.is_none() || tombstones_expire {
+        if Instant::ZERO + config.tombstone_grace <= recovery.window.until {
             return;
         }
         let homes = recovered_homes(recovery);
@@ -208,7 +219,7 @@ impl HomesCatchUp {
     /// Returns why the recovery needs more time, if two homes may have missed each other by chance.
     fn bad_luck(&self, recovery: &Recovery<'_, DynamoNode>) -> Option<String> {
         // Hints don't depend on partners.
-        if is_quiet(recovery) && check_hints(recovery).is_err() {
+        if self.check_handoff(recovery).is_err() {
             return None;
         }
 
@@ -234,11 +245,21 @@ impl HomesCatchUp {
         too_slow("anti-entropy", need, recovery.window.length())
     }
 
+    /// Checks that the hints are gone. While puts go on, that only holds for those from before the
+    /// recovery that no put has changed.
+    fn check_handoff(&self, recovery: &Recovery<'_, DynamoNode>) -> Result<(), Violation> {
+        let is_quiet = is_quiet(recovery);
+        check_hints(recovery, |server, id, hint| {
+            is_quiet || self.hints.get(&server).and_then(|hints| hints.get(id)) == Some(hint)
+        })
+    }
+
     fn check_versions(&self, recovery: &Recovery<'_, DynamoNode>) -> Result<u64, Violation> {
         let equal_keys = Convergence.check(recovery)?;
         for home in recovered_homes(recovery) {
             check_home(recovery, home, &self.due)?;
         }
+        self.check_handoff(recovery)?;
         Ok(equal_keys.max(to_u64(self.due.len())))
     }
 }

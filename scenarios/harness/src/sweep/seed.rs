@@ -123,12 +123,13 @@ fn summarize(prepared: &Prepared, run: &Run) -> Ended {
     let with = |status| outcome.invariants.iter().filter(move |it| it.status() == status);
     let is_overdue = |result: &&InvariantResult| result.overtime.is_some();
     let late = with(Status::Held).filter(is_overdue).map(|result| overdue(outcome, result));
-    let unrecovered = with(Status::Suspended).find(|result| {
+    let unrecovered = with(Status::Suspended).filter(|result| {
         // With drawn settings it is only counted, but a note names its seed.
         find(findings, Subject::Unrecovered, result.name).is_some_and(|it| {
             it.weight == Weight::Undecided || !expectation.may_violate(result.name)
         })
     });
+    let unrecovered = unrecovered.min_by_key(|result| !result.is_due_to_loss);
     let results = outcome.invariants.iter();
 
     Ended {
@@ -168,7 +169,8 @@ fn counted_status(result: &InvariantResult, findings: &[Finding]) -> Status {
 fn overdue(outcome: &Outcome, result: &InvariantResult) -> Overdue {
     let length = result.overtime.unwrap_or_default();
     let why = result.suspended.clone().unwrap_or_default();
-    Overdue::of_seed(outcome.seed, result.name, length, why)
+    let of_seed = Overdue::of_seed(outcome.seed, result.name, length, why);
+    Overdue { is_due_to_loss: result.is_due_to_loss, ..of_seed }
 }
 
 /// The violation of an invariant, if it has one.

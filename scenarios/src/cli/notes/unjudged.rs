@@ -38,7 +38,7 @@ pub(in crate::cli) fn of_sweep(
         runs.retain(|(_, outcome)| outcome.stopped == Stopped::EventLimit);
         return limit::advice_for_sweep(&runs).into_iter().collect();
     }
-    if let Some(overdue) = summary.unrecovered.as_ref().filter(|_| !sweep.randomizes) {
+    if let Some(overdue) = summary.unrecovered.as_ref().filter(|_| summary.has_unjudged_failure()) {
         return remedy(sweep, overdue.longest_seed, &overdue.invariant).into_iter().collect();
     }
     let gaps = summary.gaps();
@@ -105,8 +105,8 @@ fn absent_faults<'s>(system: &'s Randomized, outcome: &Outcome) -> Vec<&'s str> 
 fn remedy(sweep: &Sweep<'_>, seed: u64, invariant: &str) -> Option<String> {
     REMEDIES.iter().find_map(|sets| {
         let changed = sweep.scenario.clone().with_sets(sets).ok()?;
-        let prepared = prepare(&changed, sweep.system, sweep.mutant).ok()?;
-        let outcome = guarded(|| Ok(run(&prepared, seed, Recording::Nothing).outcome)).ok()?;
+        let changed_sweep = Sweep { scenario: &changed, ..sweep.clone() };
+        let (_, outcome) = repeated(&changed_sweep, [seed].into_iter()).pop()?;
         let is_judged = suspension(&outcome, invariant).is_none()
             && outcome.invariants.iter().all(|result| !result.is_undecided);
         is_judged.then(|| format!("`--set {}` gives that seed a verdict", sets.join(" --set ")))

@@ -95,6 +95,39 @@ fn no_worst_case_is_known_if_many_messages_are_lost() {
 }
 
 #[test]
+fn drawn_settings_do_not_excuse_a_stuck_system_on_a_lossy_network() {
+    let sweep = "sweep f.json --seeds 20 --randomize --set network.loss=6%";
+    let folder = template("swim");
+    assert_result(&folder, sweep, 0, "passed");
+    let deaf = format!("{sweep} --mutant swim-no-refutation");
+    assert_result(&folder, &deaf, 3, "the message loss is too high");
+
+    let folder = folder_with(&json!({
+        "protocol": "2pc", "network": { "loss": "0.01%" }, "chaos": ["crash"],
+        "workload": { "every": "50ms", "keys": ["x"], "mix": { "read": 1, "write": 1, "cas": 1 } },
+    }));
+    let sweep = "sweep f.json --seeds 40 --randomize";
+    assert_result(&folder, sweep, 0, "passed");
+    let refusing = format!("{sweep} --mutant client-ignores-restart");
+    assert_result(&folder, &refusing, 3, "`--set network.loss=0%` gives that seed a verdict");
+}
+
+/// In this seed, a reply can take longer than the election timeout.
+#[test]
+fn a_lossy_network_is_not_blamed_for_drawn_delays() {
+    let sweep = "sweep f.json --seeds 65..66 --randomize --set network.loss=1%";
+    assert_result(&template("raft"), sweep, 0, "apart from the seeds that did not recover");
+}
+
+#[test]
+fn a_deployment_is_not_blamed_for_a_streak_of_lost_messages() {
+    let folder = template("zab");
+    let run = "run f.json --seed 9022 --set expect.survives=null";
+    assert_result(&folder, &format!("{run} --set network.loss=10%"), 0, "passed");
+    assert_result(&folder, &format!("{run} --set network.loss=90%"), 1, "caused by the deployment");
+}
+
+#[test]
 fn conditional_updates_may_all_fail_on_a_lossy_network() {
     let file = json!({
         "protocol": "zab", "network": { "loss": "0.01%" }, "chaos": ["crash"],

@@ -123,6 +123,13 @@ fn hints_are_handed_off_after_recovery() {
         let run = format!("{words} --seed {seed} --set config.anti_entropy_interval=150ms");
         assert_result(&folder, &run, 1, "✕ violated convergence at 1300 ms");
     }
+
+    // Nor does a put just before the limit hide it.
+    let mut steps = steps;
+    steps.as_array_mut().unwrap().push(write("1250ms", "c1", "y", 2));
+    let folder = story("dynamo", &config, &nodes, &steps);
+    assert_result(&folder, "s.json", 0, "held convergence");
+    assert_result(&folder, words, 1, "n4 still has a hint of x for n2");
 }
 
 #[test]

@@ -16,6 +16,7 @@ pub(super) fn add(outcome: &mut Outcome, results: Vec<InvariantResult>, properti
             // The file has set no time limit, so a slow recovery is neither late nor undecided.
             result.is_undecided = of_script.is_undecided;
             result.overtime = of_script.overtime;
+            result.is_due_to_loss = of_script.is_due_to_loss;
             *of_script = result;
         }
     }

@@ -55,7 +55,10 @@ pub enum Phase {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Excuse {
-    /// No worst case is known, as on a network that loses messages. The recovery goes on up to four
+    /// Like [`NoBound`](Self::NoBound), but there would be a worst case if the network lost no
+    /// messages. Random settings never add that loss, so they aren't to blame.
+    Loss(String),
+    /// No worst case is known, as when delays exceed a timeout. The recovery goes on up to four
     /// times its limit. A property that still fails then has no verdict.
     NoBound(String),
     /// The worst case takes longer. The recovery goes on while the property has this excuse.

@@ -152,8 +152,10 @@ fn judge_invariant(
         Some(NoVerdict::Unrecovered) => {
             let why = undecided_sentence(name, why_suspended);
             let finding = Finding::new(Subject::Unrecovered, name, Weight::Undecided, why);
-            // Drawn settings are meant to be too hard for a recovery at times.
-            return Some(finding.excused_if(is_optional || expectation.scope.draws_settings()));
+
+            // Drawn settings are meant to be too hard at times, but the loss is the file's own.
+            let is_drawn = expectation.scope.draws_settings() && !result.is_due_to_loss;
+            return Some(finding.excused_if(is_optional || is_drawn));
         }
         None => {}
     }

@@ -28,6 +28,8 @@ use crate::run::prepared::{Prepared, prepare};
 const SEEDS: u64 = 12;
 /// The settling times at the end of the second run in which its clients must be served.
 const JUDGED_TIMES: u64 = 2;
+/// The same on a network that loses messages, where a sound system can be unlucky for that long.
+const LOSSY_JUDGED_TIMES: u64 = 8 * JUDGED_TIMES;
 
 /// The property of a registry that a dead instance leaves its lists.
 const DEAD_REMOVED: &str = "dead-instances-removed";
@@ -211,7 +213,9 @@ impl EndCheck {
         let base =
             Base::of(scenario, &prepare(scenario, system, first.mutant.map(|mutant| mutant.0))?);
         let timeout = longest_timeout(&scenario.value()["systems"][self.system]["config"]);
-        let within = scenario.settling_time(self.system).max(timeout).times(JUDGED_TIMES);
+        let times =
+            if scenario.file.network.loss.0 > 0 { LOSSY_JUDGED_TIMES } else { JUDGED_TIMES };
+        let within = scenario.settling_time(self.system).max(timeout).times(times);
         let failure = Loss::of_servers(&lost.join(", "), lost.to_vec());
         let survival = Survival::within(within);
         let nodes = self.nodes();
@@ -291,6 +295,7 @@ fn add_violation(outcome: &mut Outcome, violation: ViolationRecord) {
         suspended: None,
         is_undecided: false,
         overtime: None,
+        is_due_to_loss: false,
     };
 
     match outcome.invariants.iter_mut().find(|result| result.name == STUCK) {
