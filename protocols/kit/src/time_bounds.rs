@@ -12,7 +12,7 @@
 //! assert_eq!(replies.recovery_time(), Ok(Duration::millis(804)));
 //! ```
 
-use sim_engine::{DiskSpec, Duration, Link, Node, Recovery};
+use sim_engine::{DiskSpec, Duration, Excuse, Link, Node, Recovery};
 
 use crate::invariants::{reply_limit, too_slow};
 use crate::role::ClientTimes;
@@ -26,6 +26,14 @@ pub const LOSS_MAX: u32 = 50_000;
 pub fn any_loss<N: Node>(recovery: &Recovery<'_, N>) -> Option<String> {
     let is_lossy = recovery.usual_link().loss > 0;
     is_lossy.then(|| "the network loses messages at all times".to_owned())
+}
+
+/// Leaves a failure of this check without a verdict if the network loses any messages without a
+/// fault. This suits a check of a state that lost messages can disturb again at any time.
+pub fn excuse_any_loss<N: Node>(recovery: &Recovery<'_, N>) {
+    if let Some(why) = any_loss(recovery) {
+        recovery.excuse(Excuse::Loss(why));
+    }
 }
 
 /// The longest durations without faults.

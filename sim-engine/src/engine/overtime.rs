@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use crate::id::NodeId;
-use crate::protocol::invariants::{Excuse, Window};
+use crate::protocol::invariants::{Excuse, LOSSY_DOUBLINGS, Window};
 use crate::protocol::node::{History, Operation};
 use crate::scenario::PlannedOperation;
 use crate::time::{Duration, Instant};
@@ -102,9 +102,8 @@ impl Overtime {
             |most| if self.doublings < most { State::Waiting } else { State::Unrecovered };
         let is_due_to_loss = matches!(excuse, Excuse::Loss(_));
         let (state, reason) = match excuse {
-            Excuse::Loss(reason) | Excuse::NoBound(reason) => {
-                (waiting(UNBOUNDED_DOUBLINGS), reason)
-            }
+            Excuse::Loss(reason) => (waiting(LOSSY_DOUBLINGS), reason),
+            Excuse::NoBound(reason) => (waiting(UNBOUNDED_DOUBLINGS), reason),
             Excuse::Time(reason) => (waiting(DOUBLINGS_MAX), reason),
             Excuse::Cause(reason) => (State::Excused, reason),
         };

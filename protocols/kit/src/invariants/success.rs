@@ -26,7 +26,7 @@ use sim_engine::{
 
 use super::progress::{round_trip, too_slow};
 use super::recovery::{Recovers, RecoveryWatch, check_waits, reply_limit};
-use crate::time_bounds::any_loss;
+use crate::time_bounds::excuse_any_loss;
 
 /// The description of [`OperationsSucceed`].
 pub const OPERATIONS_SUCCEED: InvariantInfo = InvariantInfo {
@@ -237,9 +237,7 @@ impl<N: Recovers> Invariant<N> for OperationsSucceed<N> {
         if !self.watch.is_due(recovery) || check_waits(recovery).is_err() {
             return Ok(());
         }
-        if let Some(why) = any_loss(recovery) {
-            recovery.excuse(Excuse::Loss(why));
-        }
+        excuse_any_loss(recovery);
         let settling_time = N::settling_time(recovery);
         let settled = recovery.window.since + settling_time;
         let last_quarter = recovery.window.since + reply_limit(recovery);

@@ -11,7 +11,7 @@ use super::ring;
 use crate::chord::config::{ChordConfig, Role};
 use crate::chord::message::{Fact, Message, Purpose};
 use crate::chord::server::Server;
-use crate::kit::time_bounds::Delays;
+use crate::kit::time_bounds::{Delays, excuse_any_loss};
 use crate::kit::{RecoveryInvariant, liveness, to_u64};
 
 pub(super) const INFO: InvariantInfo = liveness(
@@ -98,7 +98,7 @@ impl RecoveryInvariant<Server> for LookupsComplete {
     }
 
     fn check(&self, recovery: &Recovery<'_, Server>) -> Result<u64, Violation> {
-        recovery.excuse_losses();
+        excuse_any_loss(recovery);
 
         let Some(&Command { origin, key }) = self.due.first() else { return Ok(self.due_count) };
         let origin = recovery.node_list().name(origin);

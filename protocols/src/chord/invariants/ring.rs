@@ -5,7 +5,7 @@ use sim_engine::{Duration, InvariantInfo, NodeList, Recovery, Violation};
 use crate::chord::config::{ChordConfig, Role};
 use crate::chord::server::Server;
 use crate::chord::state::{CONTACT, Ring};
-use crate::kit::time_bounds::{Delays, Timeout};
+use crate::kit::time_bounds::{Delays, Timeout, excuse_any_loss};
 use crate::kit::{RecoveryInvariant, liveness, node_fault, to_u64, unsettled};
 
 pub(super) const INFO: InvariantInfo = liveness(
@@ -77,7 +77,7 @@ impl RecoveryInvariant<Server> for RingConvergence {
     }
 
     fn check(&self, recovery: &Recovery<'_, Server>) -> Result<u64, Violation> {
-        recovery.excuse_losses();
+        excuse_any_loss(recovery);
 
         let nodes = recovery.node_list();
         let Ring(ring) = Ring::of(recovery.config(), nodes, |id| recovery.is_up(*id));

@@ -11,7 +11,7 @@ use super::partners::Partners;
 use crate::dynamo::DynamoNode;
 use crate::dynamo::config::DynamoConfig;
 use crate::dynamo::server::Server;
-use crate::dynamo::state::Siblings;
+use crate::dynamo::state::{Siblings, Version};
 use crate::kit::time_bounds::{Delays, Replies};
 use crate::kit::{
     RecoveringService, RecoveryInvariant, impairment, left_behind, servers, to_u64, too_slow,
@@ -105,7 +105,7 @@ impl RecoveryInvariant<DynamoNode> for Convergence {
 
     fn check(&self, recovery: &Recovery<'_, DynamoNode>) -> Result<u64, Violation> {
         if !is_quiet(recovery) {
-            return Ok(0);
+            return check_hints(recovery).map(|()| 0);
         }
         let nodes = recovery.node_list();
         let homes = recovered_homes(recovery);
@@ -116,39 +116,48 @@ impl RecoveryInvariant<DynamoNode> for Convergence {
             let why = format!("{one} and {two} still have different versions");
             return Err(Violation::new(why, [recovery.event]));
         }
-        check_hints(recovery, |_, _, _| true)?;
+        check_hints(recovery)?;
         Ok(to_u64(keys.len()))
     }
 }
 
-/// Checks that no recovered server has a hint for a recovered home that it should have handed off.
-fn check_hints(
-    recovery: &Recovery<'_, DynamoNode>,
-    is_due: impl Fn(NodeId, &(NodeId, Key), &Siblings) -> bool,
-) -> Result<(), Violation> {
+/// Checks that no recovered server has a hint for a recovered home, except for a recent put.
+fn check_hints(recovery: &Recovery<'_, DynamoNode>) -> Result<(), Violation> {
+    let Some(recent) = recent_puts(recovery) else { return Ok(()) };
+
+    // The history doesn't say when a tombstone was written.
+    let is_recent = |key: Key, version: &Version| match version.value {
+        Some(value) => recent.contains(&Operation::Write { key, value }),
+        None => !recent.is_empty(),
+    };
+
     let nodes = recovery.node_list();
     let homes = recovered_homes(recovery);
     for server in recovered_servers(recovery) {
-        let mut hints = recovery.durable(server).hints.iter();
-        let stuck = hints.find(|(id, hint)| homes.contains(&id.0) && is_due(server, id, hint));
-        if let Some(((home, key), _)) = stuck {
-            let [name, home] = [server, *home].map(|id| nodes.name(id));
-            let why = format!("{name} still has a hint of {key} for {home}");
-            return Err(Violation::new(why, [recovery.event]));
+        for ((home, key), hint) in &recovery.durable(server).hints {
+            if homes.contains(home) && !hint.iter().any(|version| is_recent(*key, version)) {
+                let [name, home] = [server, *home].map(|id| nodes.name(id));
+                let why = format!("{name} still has a hint of {key} for {home}");
+                return Err(Violation::new(why, [recovery.event]));
+            }
         }
     }
     Ok(())
 }
 
+/// Returns the puts that haven't had the time to reach all homes; `None` without anti-entropy.
+fn recent_puts(recovery: &Recovery<'_, DynamoNode>) -> Option<Vec<Operation>> {
+    let need = spreading_time(recovery.config(), Delays::usual(recovery))?;
+    let recent = recovery.history.operations.iter().filter(|record| {
+        let has_spread = record.ended.as_ref().is_some_and(|ended| ended.at + need <= recovery.at);
+        !has_spread && !matches!(record.operation, Operation::Read { .. })
+    });
+    Some(recent.map(|record| record.operation).collect())
+}
+
 /// Returns `true` if the last put has had the time to reach all homes.
 fn is_quiet(recovery: &Recovery<'_, DynamoNode>) -> bool {
-    let Some(need) = spreading_time(recovery.config(), Delays::usual(recovery)) else {
-        return false;
-    };
-    recovery.history.operations.iter().all(|record| {
-        let has_spread = record.ended.as_ref().is_some_and(|ended| ended.at + need <= recovery.at);
-        has_spread || matches!(record.operation, Operation::Read { .. })
-    })
+    recent_puts(recovery).is_some_and(|puts| puts.is_empty())
 }
 
 /// [`Convergence`], and what holds although puts go on: each home catches up with the others.
@@ -158,8 +167,6 @@ pub(super) struct HomesCatchUp {
     due: BTreeMap<Key, Siblings>,
     /// The versions that each recovered home had then.
     on_homes: BTreeMap<NodeId, BTreeMap<Key, Siblings>>,
-    /// The hints that each recovered server had then, by home and key.
-    hints: BTreeMap<NodeId, BTreeMap<(NodeId, Key), Siblings>>,
     partners: Partners,
 }
 
@@ -182,14 +189,9 @@ impl RecoveryInvariant<DynamoNode> for HomesCatchUp {
         self.partners =
             Partners::since(recovery.at + handoff_time(config, Delays::usual(recovery)));
 
-        if config.anti_entropy_interval.is_none() {
-            return;
-        }
-        let servers = recovered_servers(recovery).into_iter();
-        self.hints = servers.map(|id| (id, recovery.durable(id).hints.clone())).collect();
-
         // A home that has removed a tombstone cannot show that it had the deleted versions.
-        if Instant::ZERO + config.tombstone_grace <= recovery.window.until {
+        let tombstones_expire = Instant::ZERO + config.tombstone_grace <= recovery.window.until;
+        if config.anti_entropy_interval.is_none() || tombstones_expire {
             return;
         }
         let homes = recovered_homes(recovery);
@@ -219,7 +221,7 @@ impl HomesCatchUp {
     /// Returns why the recovery needs more time, if two homes may have missed each other by chance.
     fn bad_luck(&self, recovery: &Recovery<'_, DynamoNode>) -> Option<String> {
         // Hints don't depend on partners.
-        if self.check_handoff(recovery).is_err() {
+        if check_hints(recovery).is_err() {
             return None;
         }
 
@@ -245,21 +247,11 @@ impl HomesCatchUp {
         too_slow("anti-entropy", need, recovery.window.length())
     }
 
-    /// Checks that the hints are gone. While puts go on, that only holds for those from before the
-    /// recovery that no put has changed.
-    fn check_handoff(&self, recovery: &Recovery<'_, DynamoNode>) -> Result<(), Violation> {
-        let is_quiet = is_quiet(recovery);
-        check_hints(recovery, |server, id, hint| {
-            is_quiet || self.hints.get(&server).and_then(|hints| hints.get(id)) == Some(hint)
-        })
-    }
-
     fn check_versions(&self, recovery: &Recovery<'_, DynamoNode>) -> Result<u64, Violation> {
         let equal_keys = Convergence.check(recovery)?;
         for home in recovered_homes(recovery) {
             check_home(recovery, home, &self.due)?;
         }
-        self.check_handoff(recovery)?;
         Ok(equal_keys.max(to_u64(self.due.len())))
     }
 }

@@ -15,7 +15,7 @@ use crate::elasticsearch::roles::data_nodes;
 use crate::elasticsearch::routing::ShardId;
 use crate::elasticsearch::shard::{Documents, ShardCopy};
 use crate::elasticsearch::state::Shard;
-use crate::kit::time_bounds::Delays;
+use crate::kit::time_bounds::{Delays, excuse_any_loss};
 use crate::kit::{RecoveryInvariant, RecoveryWatch, servers, too_many_lost};
 
 #[derive(Debug, Default)]
@@ -58,7 +58,7 @@ impl Convergence {
         let violation = |why| Violation::new(why, [recovery.event]);
         // Lost messages can delay a join, but they don't explain started copies that differ.
         let incomplete = |why| {
-            recovery.excuse_losses();
+            excuse_any_loss(recovery);
             violation(why)
         };
 

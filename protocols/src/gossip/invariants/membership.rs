@@ -8,7 +8,7 @@ use crate::gossip::config::GossipConfig;
 use crate::gossip::facts::Fact;
 use crate::gossip::message::Health;
 use crate::gossip::node::Member;
-use crate::kit::time_bounds::{Delays, Timeout};
+use crate::kit::time_bounds::{Delays, Timeout, excuse_any_loss};
 use crate::kit::{Checked, FactInvariant, RecoveryInvariant, liveness, safety, to_u64, unsettled};
 
 /// `incarnation-order` excludes a death in an incarnation before a received refutation; this
@@ -86,7 +86,7 @@ impl RecoveryInvariant<Member> for MembershipConvergence {
     }
 
     fn check(&self, recovery: &Recovery<'_, Member>) -> Result<u64, Violation> {
-        recovery.excuse_losses();
+        excuse_any_loss(recovery);
 
         let nodes = recovery.node_list();
         let truth =

@@ -12,9 +12,10 @@ use super::replies::can_stay;
 use super::timing::{Leaders, NO_LEADER, Timing, expiry_time, suspension};
 use super::turns::Turns;
 use super::{Delivery, Look, Recovery, server};
+use crate::kit::time_bounds::excuse_any_loss;
 use crate::kit::{RecoveryWatch, liveness, too_slow};
 use crate::locks::LockNode;
-use crate::locks::config::LockConfig;
+use crate::locks::config::{Design, LockConfig};
 use crate::locks::facts::Fact;
 
 pub(super) const INFO: InvariantInfo = liveness(
@@ -179,6 +180,12 @@ impl Invariant<LockNode> for LockLiveness {
         if !self.watch.judges(recovery, &unmet) {
             return Ok(());
         }
+
+        // While a lost release blocks one master, the many failed attempts leave keys on others.
+        if recovery.config().design == Design::Redlock {
+            excuse_any_loss(recovery);
+        }
+
         let memories = recovery.node_list().ids().map(|id| recovery.memory(id));
         self.measure(recovery.at, recovery.config(), memories);
         let mut waits = self.longest.iter().chain(&self.longest_exempt).peekable();

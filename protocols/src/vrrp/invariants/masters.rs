@@ -3,7 +3,7 @@
 use sim_engine::{EventId, Instant, Look, NodeId, Reads, Recovery, VecMap, Violation};
 
 use super::{ONE_MASTER, disturbance, election_time, hosts};
-use crate::kit::time_bounds::Delays;
+use crate::kit::time_bounds::{Delays, excuse_any_loss};
 use crate::kit::{RecoveringService, RecoveryInvariant, RecoveryWatch, too_slow};
 use crate::vrrp::VrrpNode;
 use crate::vrrp::message::Fact;
@@ -86,7 +86,7 @@ impl RecoveryInvariant<VrrpNode> for OneMaster {
     }
 
     fn check(&self, recovery: &Recovery<'_, VrrpNode>) -> Result<u64, Violation> {
-        recovery.excuse_losses();
+        excuse_any_loss(recovery);
 
         let Some((why, adverts)) = self.defect(recovery) else { return Ok(1) };
         Err(Violation::new(why, adverts.into_iter().chain([recovery.event])))

@@ -279,7 +279,8 @@ impl<P: Protocol> Runner for Typed<P> {
     }
 
     fn recovery_time(&self, delays: Delays) -> Result<Duration, &'static str> {
-        let link = Link { delay: delays.message, ..self.link };
+        // The loss of the file would hide whether these delays allow progress.
+        let link = Link { delay: delays.message, loss: 0, ..self.link };
         P::recovery_time(&self.config, &self.node_list, &link, DiskSpec { sync: delays.sync })
     }
 

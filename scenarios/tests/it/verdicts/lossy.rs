@@ -56,7 +56,7 @@ fn a_blocked_connection_gets_more_time_but_a_stuck_shard_does_not_pass() {
     assert_result(&folder, &run, 0, "`requests-answered` was late");
 
     let stuck = format!("sweep {lossy} --seeds 100 --mutant allocation-without-retries");
-    assert_result(&folder, &stuck, 1, "`copies-converge` was violated");
+    assert_result(&folder, &stuck, 3, "did not recover");
 }
 
 #[test]
@@ -66,10 +66,20 @@ fn lost_messages_do_not_excuse_copies_that_differ() {
 }
 
 #[test]
-fn a_failure_that_outlasts_the_extra_time_is_a_violation() {
-    let sweep = "sweep f.json --seeds 20 --set network.loss=1% --mutant swim-no-refutation";
-    for words in [sweep, &format!("{sweep} --randomize")] {
-        assert_result(&template("swim"), words, 1, "`membership-convergence` was violated");
+fn a_state_that_lost_messages_can_disturb_at_any_time_gets_no_verdict() {
+    let stuck = "sweep f.json --seeds 20 --set network.loss=1% --mutant swim-no-refutation";
+    for words in [stuck, &format!("{stuck} --randomize")] {
+        assert_result(&template("swim"), words, 3, "did not recover");
+    }
+
+    // These systems are sound, but some node is nearly always suspected or blocked.
+    for (system, words) in [
+        ("swim", "--seeds 30 --set config.indirect_probes=0"),
+        ("chord", "--seeds 7..8 --randomize"),
+        ("redlock", "--seeds 40..41 --randomize"),
+    ] {
+        let sweep = format!("sweep f.json {words} --set network.loss=5%");
+        assert_result(&template(system), &sweep, 3, "the network loses messages at all times");
     }
 }
 
@@ -117,6 +127,23 @@ fn drawn_settings_do_not_excuse_a_stuck_system_on_a_lossy_network() {
 fn a_lossy_network_is_not_blamed_for_drawn_delays() {
     let sweep = "sweep f.json --seeds 65..66 --randomize --set network.loss=1%";
     assert_result(&template("raft"), sweep, 0, "apart from the seeds that did not recover");
+}
+
+#[test]
+fn drawn_delays_end_with_the_faults_on_a_lossy_network_too() {
+    let run = "run f.json --randomize --seed 19 --set network.loss=0.01% --mutant no-quorum-check";
+    assert_result(&template("zab"), run, 3, "get lost");
+}
+
+/// The delays are too long for the timeouts, so the client is only served now and then.
+#[test]
+fn a_few_lost_messages_do_not_excuse_a_stuck_deployment() {
+    let folder = folder_with(&json!({
+        "protocol": "multi-paxos",
+        "network": { "delay": { "uniform": { "min": "100ms", "max": "400ms" } }, "loss": "0.1%" },
+        "steps": [{ "at": "2s", "do": { "client": { "client": "c1", "operation": { "write": { "key": "x", "value": 1 } } } } }],
+    }));
+    assert_result(&folder, "run f.json", 1, "caused by the deployment");
 }
 
 #[test]

@@ -126,7 +126,7 @@ fn hints_are_handed_off_after_recovery() {
 
     // Nor does a put just before the limit hide it.
     let mut steps = steps;
-    steps.as_array_mut().unwrap().push(write("1250ms", "c1", "y", 2));
+    steps.as_array_mut().unwrap().push(write("1250ms", "c1", "x", 2));
     let folder = story("dynamo", &config, &nodes, &steps);
     assert_result(&folder, "s.json", 0, "held convergence");
     assert_result(&folder, words, 1, "n4 still has a hint of x for n2");

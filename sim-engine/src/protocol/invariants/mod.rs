@@ -20,7 +20,7 @@ pub use delivery::Delivery;
 pub use machine::MachineTimes;
 pub use reads::Reads;
 pub(crate) use reads::{Bits, known, there_is};
-pub(crate) use recovery::{Declarations, Retransmission};
+pub(crate) use recovery::{Declarations, LOSSY_DOUBLINGS, Retransmission};
 pub use recovery::{Excuse, Phase, Recovery, Window};
 
 use std::any::Any;

@@ -16,9 +16,8 @@ use crate::id::{EventId, NodeId};
 use crate::protocol::node::{History, Node, NodeList};
 use crate::time::{Duration, Instant};
 
-/// How often a recovery doubles before lost messages no longer explain a failure. If one check in a
-/// hundred fails by chance, four in a row practically never do.
-const LOSSY_DOUBLINGS: u32 = 3;
+/// How often a recovery doubles if lost messages can explain a failure.
+pub(crate) const LOSSY_DOUBLINGS: u32 = 3;
 
 /// A recovery: the nodes without faults, and the time limit for progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,8 +54,9 @@ pub enum Phase {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Excuse {
-    /// Like [`NoBound`](Self::NoBound), but there would be a worst case if the network lost no
-    /// messages. Random settings never add that loss, so they aren't to blame.
+    /// There would be a worst case if the network lost no messages. The recovery goes on up to
+    /// eight times its limit. A property that still fails then has no verdict, and random settings
+    /// aren't to blame.
     Loss(String),
     /// No worst case is known, as when delays exceed a timeout. The recovery goes on up to four
     /// times its limit. A property that still fails then has no verdict.
@@ -124,8 +124,8 @@ impl<'a, N: Node> Recovery<'a, N> {
         self.declarations.excuse.set(earlier.max(Some(excuse)));
     }
 
-    /// Declares that a few lost messages can make this check fail, for example because they look
-    /// like a failed node. On a network that loses messages at all times, the property is then only
+    /// Declares that a few lost messages can delay the progress that this check looks for, but
+    /// can't undo it. On a network that loses messages at all times, the property is then only
     /// violated if it still fails after eight times the limit.
     pub fn excuse_losses(&self) {
         if self.link.loss > 0 && self.doublings < LOSSY_DOUBLINGS {

@@ -7,6 +7,7 @@ use sim_engine::{
 };
 
 use super::strangers::Strangers;
+use crate::kit::time_bounds::excuse_any_loss;
 use crate::kit::{RecoveryWatch, too_slow};
 use crate::redis::admin::Admin;
 use crate::redis::cluster::evidence::{Step, files, views};
@@ -132,7 +133,7 @@ impl<C: Condition> Invariant<RedisNode> for Settled<C> {
             return Ok(());
         }
         C::check_tables(recovery, &self.strangers).inspect_err(|_| self.exercised += 1)?;
-        recovery.excuse_losses();
+        excuse_any_loss(recovery);
         let result = self.condition.check(recovery, &self.epochs);
         if result.is_err()
             && let Some(why) =

@@ -28,8 +28,8 @@ use crate::run::prepared::{Prepared, prepare};
 const SEEDS: u64 = 12;
 /// The settling times at the end of the second run in which its clients must be served.
 const JUDGED_TIMES: u64 = 2;
-/// The same on a network that loses messages, where a sound system can be unlucky for that long.
-const LOSSY_JUDGED_TIMES: u64 = 8 * JUDGED_TIMES;
+/// If clients are only stuck because messages get lost, they get this many times as long.
+const LOSSY_TIMES: u64 = 8;
 
 /// The property of a registry that a dead instance leaves its lists.
 const DEAD_REMOVED: &str = "dead-instances-removed";
@@ -213,17 +213,17 @@ impl EndCheck {
         let base =
             Base::of(scenario, &prepare(scenario, system, first.mutant.map(|mutant| mutant.0))?);
         let timeout = longest_timeout(&scenario.value()["systems"][self.system]["config"]);
-        let times =
-            if scenario.file.network.loss.0 > 0 { LOSSY_JUDGED_TIMES } else { JUDGED_TIMES };
-        let within = scenario.settling_time(self.system).max(timeout).times(times);
+        let within = scenario.settling_time(self.system).max(timeout).times(JUDGED_TIMES);
         let failure = Loss::of_servers(&lost.join(", "), lost.to_vec());
-        let survival = Survival::within(within);
         let nodes = self.nodes();
 
-        let seeds = if lost.is_empty() { 1 } else { SEEDS };
-        for seed in 0..seeds {
-            let declared = (&failure, Deployment::Declared);
-            let (file, _) = file_after_loss(&base, &survival, declared, (seed, 0))?;
+        // Returns the run and its unserved clients, if it has any.
+        let try_run = |seed, within, is_lossless| -> Result<Option<_>, Problem> {
+            let (survival, declared) = (Survival::within(within), (&failure, Deployment::Declared));
+            let (mut file, _) = file_after_loss(&base, &survival, declared, (seed, 0))?;
+            if is_lossless {
+                file["network"]["loss"] = "0%".into();
+            }
             let trial = Trial { scenario, system, seed, within, client: None };
             let outcome = trial.outcome(&file)?;
 
@@ -233,7 +233,22 @@ impl EndCheck {
             let mut unserved = unserved_at_end(first.refusals, &outcome.history, &period);
             unserved
                 .retain(|it| !it.follows_success && !is_pinned(&nodes[it.client.index()], lost));
-            if !unserved.is_empty() {
+            Ok((!unserved.is_empty()).then_some((trial, file, unserved)))
+        };
+
+        let seeds = if lost.is_empty() { 1 } else { SEEDS };
+        for seed in 0..seeds {
+            let mut stuck = try_run(seed, within, false)?;
+
+            // A streak of lost messages is no fault of the deployment.
+            if stuck.is_some() && scenario.file.network.loss.0 > 0 {
+                stuck = match try_run(seed, within, true)? {
+                    None => try_run(seed, within.times(LOSSY_TIMES), false)?,
+                    lossless => lossless,
+                };
+            }
+
+            if let Some((trial, file, unserved)) = stuck {
                 let causes = trial.longest_outage(&file, lost, wait_of)?.causes;
                 return Ok(Some(SecondRun { unserved, causes }));
             }
