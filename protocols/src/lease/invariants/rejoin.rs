@@ -19,8 +19,8 @@ pub(super) struct CachesRejoin {
     reads: VecMap<NodeId, (Instant, EventId)>,
     /// The nodes that have returned a value since their first read.
     serving: BTreeSet<NodeId>,
-    /// For each cache, the messages between it and the origin that haven't arrived.
-    missing: VecMap<NodeId, u64>,
+    /// The messages of the recovery between a cache and the origin that haven't arrived.
+    missing: Vec<(NodeId, Message)>,
 }
 
 /// The cache at one end of a message whose other end is the origin.
@@ -39,8 +39,9 @@ impl RecoveryInvariant<LeaseNode> for CachesRejoin {
 
     fn note_delivery(&mut self, delivery: &Delivery<'_, LeaseNode>, is_recovering: bool) {
         let cache = cache_of(delivery.node_list(), delivery.from, delivery.to);
-        if let Some(missing) = cache.and_then(|cache| self.missing.get_mut(&cache)) {
-            *missing = missing.saturating_sub(1);
+        let is_it = |(id, sent): &(NodeId, Message)| Some(*id) == cache && sent == delivery.message;
+        if let Some(index) = self.missing.iter().rposition(is_it) {
+            self.missing.swap_remove(index);
         }
 
         if is_recovering
@@ -52,10 +53,10 @@ impl RecoveryInvariant<LeaseNode> for CachesRejoin {
         }
     }
 
-    fn look(&mut self, look: &Look<'_, LeaseNode>, _: bool) {
-        for (_, to, _) in look.sent() {
-            if let Some(cache) = cache_of(look.node_list(), look.node, to) {
-                *self.missing.entry(cache).or_insert(0) += 1;
+    fn look(&mut self, look: &Look<'_, LeaseNode>, is_recovering: bool) {
+        for (_, to, message) in look.sent() {
+            if is_recovering && let Some(cache) = cache_of(look.node_list(), look.node, to) {
+                self.missing.push((cache, message.clone()));
             }
         }
 
@@ -78,7 +79,8 @@ impl RecoveryInvariant<LeaseNode> for CachesRejoin {
     fn check(&self, recovery: &Recovery<'_, LeaseNode>) -> Result<u64, Violation> {
         for (cache, (at, event)) in self.reads.iter() {
             // Clients don't return to a cache, so one lost message can leave it without a reply.
-            let was_unlucky = recovery.usual_link().loss > 0 && self.missing.get(cache) > Some(&0);
+            let is_missing_one = self.missing.iter().any(|(id, _)| id == cache);
+            let was_unlucky = recovery.usual_link().loss > 0 && is_missing_one;
             let is_overdue = recovery.at.since(*at) >= reply_limit(recovery);
 
             if !self.serving.contains(cache) && !was_unlucky && is_overdue {

@@ -47,6 +47,13 @@ fn a_cache_is_not_blamed_for_a_lost_message_but_a_deaf_one_is() {
     assert_result(&folder_with(&file), &deaf, 1, "`caches-rejoin` was violated");
 }
 
+#[test]
+fn a_late_message_does_not_make_up_for_one_that_a_cache_has_lost() {
+    let run =
+        "run f.json --randomize --seed 70316 --set network.loss=4% --set expect.survives=null";
+    assert_result(&template("lease"), run, 0, "passed");
+}
+
 /// In this seed, a lost segment makes TCP wait for two more minutes.
 #[test]
 fn a_blocked_connection_gets_more_time_but_a_stuck_shard_does_not_pass() {
