@@ -3,15 +3,17 @@
 use std::collections::BTreeMap;
 
 use sim_engine::{
-    Delivery, Duration, Excuse, Instant, InvariantInfo, InvariantKind, Key, NodeId, Operation,
-    Recovery, Violation,
+    Delivery, Duration, Excuse, Instant, InvariantInfo, InvariantKind, Key, Look, NodeId,
+    Operation, OperationRecord, Reads, Recovery, Violation,
 };
 
 use super::partners::Partners;
 use crate::dynamo::DynamoNode;
 use crate::dynamo::config::DynamoConfig;
+use crate::dynamo::facts::Fact;
+use crate::dynamo::message::Message;
 use crate::dynamo::server::Server;
-use crate::dynamo::state::{Siblings, Version};
+use crate::dynamo::state::Siblings;
 use crate::kit::time_bounds::{Delays, Replies};
 use crate::kit::{
     RecoveringService, RecoveryInvariant, impairment, left_behind, servers, to_u64, too_slow,
@@ -90,12 +92,25 @@ fn disturbance(recovery: &Recovery<'_, DynamoNode>) -> Option<String> {
     impairment(recovery, &recovered_servers(recovery))
 }
 
-/// All homes have the same versions.
-#[derive(Clone, Debug, Default)]
-pub struct Convergence;
+/// Each home catches up with the others, and hints are handed off. Once puts have ended, all homes
+/// have the same versions.
+#[derive(Debug, Default)]
+pub struct Convergence {
+    /// The versions on recovered homes, and in hints for them, when the recovery began.
+    due: BTreeMap<Key, Siblings>,
+    /// The versions that each recovered home had then.
+    on_homes: BTreeMap<NodeId, BTreeMap<Key, Siblings>>,
+    partners: Partners,
+    /// When a put or its copy last reached a server. That can be long after its client gave up.
+    last_put: Instant,
+    /// When each hint last changed, by its server, its home and its key.
+    hints_stored: BTreeMap<(NodeId, NodeId, Key), Instant>,
+}
 
 impl RecoveryInvariant<DynamoNode> for Convergence {
     const NAME: &'static str = INFO.name;
+    const READS_DELIVERIES: bool = true;
+    const READS: Reads = Reads::FACTS;
 
     fn suspension(recovery: &Recovery<'_, DynamoNode>) -> Option<String> {
         let need = spreading_time(recovery.config(), Delays::usual(recovery))?;
@@ -103,88 +118,25 @@ impl RecoveryInvariant<DynamoNode> for Convergence {
         disturbance(recovery).or_else(|| too_slow("anti-entropy", need, limit))
     }
 
-    fn check(&self, recovery: &Recovery<'_, DynamoNode>) -> Result<u64, Violation> {
-        if !is_quiet(recovery) {
-            return check_hints(recovery).map(|()| 0);
-        }
-        let nodes = recovery.node_list();
-        let homes = recovered_homes(recovery);
-        let Some((first, others)) = homes.split_first() else { return Ok(0) };
-        let keys = &recovery.durable(*first).keys;
-        if let Some(other) = others.iter().find(|id| recovery.durable(**id).keys != *keys) {
-            let [one, two] = [first, other].map(|id| nodes.name(*id));
-            let why = format!("{one} and {two} still have different versions");
-            return Err(Violation::new(why, [recovery.event]));
-        }
-        check_hints(recovery)?;
-        Ok(to_u64(keys.len()))
-    }
-}
-
-/// Checks that no recovered server has a hint for a recovered home, except for a recent put.
-fn check_hints(recovery: &Recovery<'_, DynamoNode>) -> Result<(), Violation> {
-    let Some(recent) = recent_puts(recovery) else { return Ok(()) };
-
-    // The history doesn't say when a tombstone was written.
-    let is_recent = |key: Key, version: &Version| match version.value {
-        Some(value) => recent.contains(&Operation::Write { key, value }),
-        None => !recent.is_empty(),
-    };
-
-    let nodes = recovery.node_list();
-    let homes = recovered_homes(recovery);
-    for server in recovered_servers(recovery) {
-        for ((home, key), hint) in &recovery.durable(server).hints {
-            if homes.contains(home) && !hint.iter().any(|version| is_recent(*key, version)) {
-                let [name, home] = [server, *home].map(|id| nodes.name(id));
-                let why = format!("{name} still has a hint of {key} for {home}");
-                return Err(Violation::new(why, [recovery.event]));
+    fn look(&mut self, look: &Look<'_, DynamoNode>, is_recovering: bool) {
+        for (_, fact) in look.facts() {
+            if is_recovering && let Fact::HintStored { home, key, .. } = fact {
+                self.hints_stored.insert((look.node, *home, *key), look.at);
             }
         }
-    }
-    Ok(())
-}
-
-/// Returns the puts that haven't had the time to reach all homes; `None` without anti-entropy.
-fn recent_puts(recovery: &Recovery<'_, DynamoNode>) -> Option<Vec<Operation>> {
-    let need = spreading_time(recovery.config(), Delays::usual(recovery))?;
-    let recent = recovery.history.operations.iter().filter(|record| {
-        let has_spread = record.ended.as_ref().is_some_and(|ended| ended.at + need <= recovery.at);
-        !has_spread && !matches!(record.operation, Operation::Read { .. })
-    });
-    Some(recent.map(|record| record.operation).collect())
-}
-
-/// Returns `true` if the last put has had the time to reach all homes.
-fn is_quiet(recovery: &Recovery<'_, DynamoNode>) -> bool {
-    recent_puts(recovery).is_some_and(|puts| puts.is_empty())
-}
-
-/// [`Convergence`], and what holds although puts go on: each home catches up with the others.
-#[derive(Debug, Default)]
-pub(super) struct HomesCatchUp {
-    /// The versions on recovered homes, and in hints for them, when the recovery began.
-    due: BTreeMap<Key, Siblings>,
-    /// The versions that each recovered home had then.
-    on_homes: BTreeMap<NodeId, BTreeMap<Key, Siblings>>,
-    partners: Partners,
-}
-
-impl RecoveryInvariant<DynamoNode> for HomesCatchUp {
-    const NAME: &'static str = INFO.name;
-    const READS_DELIVERIES: bool = true;
-
-    fn suspension(recovery: &Recovery<'_, DynamoNode>) -> Option<String> {
-        Convergence::suspension(recovery)
     }
 
     fn note_delivery(&mut self, delivery: &Delivery<'_, DynamoNode>, _: bool) {
         self.partners.note_delivery(delivery);
+        if matches!(delivery.message, Message::Put { .. } | Message::Store { .. }) {
+            self.last_put = delivery.at;
+        }
     }
 
     fn begin(&mut self, recovery: &Recovery<'_, DynamoNode>) {
         self.due.clear();
         self.on_homes.clear();
+        self.hints_stored.clear();
         let config = recovery.config();
         self.partners =
             Partners::since(recovery.at + handoff_time(config, Delays::usual(recovery)));
@@ -217,11 +169,11 @@ impl RecoveryInvariant<DynamoNode> for HomesCatchUp {
     }
 }
 
-impl HomesCatchUp {
+impl Convergence {
     /// Returns why the recovery needs more time, if two homes may have missed each other by chance.
     fn bad_luck(&self, recovery: &Recovery<'_, DynamoNode>) -> Option<String> {
         // Hints don't depend on partners.
-        if check_hints(recovery).is_err() {
+        if self.check_hints(recovery).is_err() {
             return None;
         }
 
@@ -248,12 +200,64 @@ impl HomesCatchUp {
     }
 
     fn check_versions(&self, recovery: &Recovery<'_, DynamoNode>) -> Result<u64, Violation> {
-        let equal_keys = Convergence.check(recovery)?;
+        let equal_keys = if self.is_quiet(recovery) { check_equality(recovery)? } else { 0 };
+        self.check_hints(recovery)?;
         for home in recovered_homes(recovery) {
             check_home(recovery, home, &self.due)?;
         }
         Ok(equal_keys.max(to_u64(self.due.len())))
     }
+
+    /// Returns `true` if the last put has had the time to reach all homes.
+    fn is_quiet(&self, recovery: &Recovery<'_, DynamoNode>) -> bool {
+        let Some(need) = spreading_time(recovery.config(), Delays::usual(recovery)) else {
+            return false;
+        };
+        let has_spread = |at: Instant| at + need <= recovery.at;
+        let is_over = |record: &OperationRecord| {
+            matches!(record.operation, Operation::Read { .. })
+                || record.ended.as_ref().is_some_and(|ended| has_spread(ended.at))
+        };
+        has_spread(self.last_put) && recovery.history.operations.iter().all(is_over)
+    }
+
+    /// Checks that no recovered server has an old hint for a recovered home.
+    fn check_hints(&self, recovery: &Recovery<'_, DynamoNode>) -> Result<(), Violation> {
+        let Some(mut need) = spreading_time(recovery.config(), Delays::usual(recovery)) else {
+            return Ok(());
+        };
+
+        // New hints can be unlucky at any time, so more time only helps if they get more, too.
+        if recovery.usual_link().loss > 0 {
+            need = need.max(Duration::nanos(recovery.window.length().as_nanos() / 2));
+        }
+
+        let homes = recovered_homes(recovery);
+        for server in recovered_servers(recovery) {
+            for &(home, key) in recovery.durable(server).hints.keys() {
+                let stored = self.hints_stored.get(&(server, home, key));
+                if homes.contains(&home) && stored.is_none_or(|at| *at + need <= recovery.at) {
+                    let [name, home] = [server, home].map(|id| recovery.node_list().name(id));
+                    let why = format!("{name} still has a hint of {key} for {home}");
+                    return Err(Violation::new(why, [recovery.event]));
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Checks that all recovered homes have the same versions. Returns the number of their keys.
+fn check_equality(recovery: &Recovery<'_, DynamoNode>) -> Result<u64, Violation> {
+    let homes = recovered_homes(recovery);
+    let Some((first, others)) = homes.split_first() else { return Ok(0) };
+    let keys = &recovery.durable(*first).keys;
+    if let Some(other) = others.iter().find(|id| recovery.durable(**id).keys != *keys) {
+        let [one, two] = [first, other].map(|id| recovery.node_list().name(*id));
+        let why = format!("{one} and {two} still have different versions");
+        return Err(Violation::new(why, [recovery.event]));
+    }
+    Ok(to_u64(keys.len()))
 }
 
 /// Checks that a home has each of these versions, or one that replaces it.

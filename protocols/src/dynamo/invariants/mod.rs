@@ -29,7 +29,7 @@ const TABLE: &[Row<DynamoNode>] = &[
     Row::of_facts::<NoResurrection>(),
     Row::of::<RequestsAnswered<_>>(REQUESTS_ANSWERED),
     Row::of::<OperationsSucceed<_>>(OPERATIONS_SUCCEED),
-    Row::of_recovery::<convergence::HomesCatchUp>(convergence::INFO),
+    Row::of_recovery::<Convergence>(convergence::INFO),
 ];
 
 /// The descriptions of all invariants.

@@ -91,6 +91,32 @@ fn a_state_that_lost_messages_can_disturb_at_any_time_gets_no_verdict() {
 }
 
 #[test]
+fn a_lossy_network_does_not_let_a_stuck_system_pass_its_epilogue() {
+    let folder = folder_with(&json!({
+        "protocol": "swim", "nodes": 6, "network": { "delay": "5ms", "loss": "0.01%" }, "duration": "6s",
+        "steps": [{ "at": "500ms", "do": { "pause": "n2" } }, { "at": "3s", "do": { "resume": "n2" } }],
+    }));
+    for command in ["run f.json", "sweep f.json --seeds 10"] {
+        assert_result(&folder, command, 0, "passed");
+        assert_result(&folder, &format!("{command} --mutant swim-no-refutation"), 3, "n2 as alive");
+    }
+}
+
+#[test]
+fn new_hints_are_not_blamed_for_lost_handoffs() {
+    let file = json!({
+        "protocol": "dynamo",
+        "config": {"anti_entropy_interval": "50ms", "handoff_interval": "1s", "write_quorum": 3},
+        "nodes": [{"count": 5, "prefix": "n", "role": "server"}, {"count": 6, "prefix": "c", "role": "client"}],
+        "network": {"delay": "5ms", "loss": "5%"},
+        "duration": "3s",
+        "workload": {"every": "50ms", "keys": ["k"], "mix": {"insert": 1}},
+        "steps": [{"at": "100ms", "do": {"crash": {"node": "n2"}}}, {"at": "1s", "do": {"recover": {"nodes": "server", "within": "2s"}}}],
+    });
+    assert_result(&folder_with(&file), "sweep f.json --seeds 6", 0, "passed");
+}
+
+#[test]
 fn lost_messages_that_look_like_a_failed_node_violate_nothing() {
     for (system, seed) in [
         ("swim", 5093),

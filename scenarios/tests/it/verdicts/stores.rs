@@ -149,6 +149,20 @@ fn a_home_catches_up_although_puts_go_on() {
 }
 
 #[test]
+fn a_put_that_arrives_long_after_its_client_gave_up_gets_its_time() {
+    let config = json!({"anti_entropy_interval": "50ms", "write_quorum": 3});
+    let client = json!({"contact": "n1", "retry": "300ms", "give_up": "200ms"});
+    let nodes = json!([servers(5), {"name": "c1", "role": {"client": client}}]);
+    let steps = json!([
+        {"at": "1ms", "do": {"delay": {"from": "n1", "takes": "1950ms"}}},
+        write("20ms", "c1", "x", 1),
+        {"at": "100ms", "do": {"recover": {"nodes": "server", "within": "1920ms"}}}
+    ]);
+    let run = "s.json --set duration=3s --set network.delay=5ms";
+    assert_result(&story("dynamo", &config, &nodes, &steps), run, 0, "passed");
+}
+
+#[test]
 fn homes_that_miss_each_other_by_chance_get_more_time() {
     let config = json!({"anti_entropy_interval": "300ms", "sloppy_quorum": false});
     let nodes = json!([servers(3), {"name": "c1", "role": {"client": {"contact": "n1"}}}]);
