@@ -134,15 +134,16 @@ fn lost_messages_that_look_like_a_failed_node_violate_nothing() {
 #[test]
 fn no_worst_case_is_known_if_many_messages_are_lost() {
     let sweep = "sweep f.json --seeds 30 --set network.loss=35%";
-    assert_result(&template("chord"), sweep, 3, "the message loss is too high");
+    assert_result(&template("chord"), sweep, 3, "did not recover");
 }
 
 #[test]
 fn drawn_settings_do_not_excuse_a_stuck_system_on_a_lossy_network() {
-    let sweep = "sweep f.json --seeds 20 --randomize --set network.loss=6%";
-    let folder = template("swim");
+    let sweep =
+        "sweep f.json --seeds 200 --randomize --set network.loss=6% --set expect.survives=null";
+    let folder = template("lease");
     assert_result(&folder, sweep, 0, "passed");
-    let deaf = format!("{sweep} --mutant swim-no-refutation");
+    let deaf = format!("{sweep} --mutant lease-cache-deaf-after-restart");
     assert_result(&folder, &deaf, 3, "the message loss is too high");
 
     let folder = folder_with(&json!({

@@ -154,11 +154,11 @@ fn a_put_that_arrives_long_after_its_client_gave_up_gets_its_time() {
     let client = json!({"contact": "n1", "retry": "300ms", "give_up": "200ms"});
     let nodes = json!([servers(5), {"name": "c1", "role": {"client": client}}]);
     let steps = json!([
-        {"at": "1ms", "do": {"delay": {"from": "n1", "takes": "1950ms"}}},
+        {"at": "1ms", "do": {"delay": {"from": "n1", "takes": "1850ms"}}},
         write("20ms", "c1", "x", 1),
-        {"at": "100ms", "do": {"recover": {"nodes": "server", "within": "1920ms"}}}
+        {"at": "100ms", "do": {"recover": {"nodes": "server", "within": "1820ms"}}}
     ]);
-    let run = "s.json --set duration=3s --set network.delay=5ms";
+    let run = "s.json --set network.delay=5ms";
     assert_result(&story("dynamo", &config, &nodes, &steps), run, 0, "passed");
 }
 
