@@ -133,8 +133,20 @@ fn lost_messages_that_look_like_a_failed_node_violate_nothing() {
 
 #[test]
 fn no_worst_case_is_known_if_many_messages_are_lost() {
-    let sweep = "sweep f.json --seeds 30 --set network.loss=35%";
-    assert_result(&template("chord"), sweep, 3, "did not recover");
+    let stuck = "sweep f.json --seeds 5 --mutant no-handoff-after-restart";
+    let folder = folder_with(&json!({
+        "protocol": "dynamo", "config": { "anti_entropy_interval": "50ms" }, "duration": "2s",
+        "nodes": [{ "count": 5, "prefix": "n", "role": "server" }, { "name": "c1", "role": { "client": { "contact": "n1" } } }],
+        "steps": [
+            { "at": "1ms", "do": { "crash": { "nodes": ["n2", "n3"] } } },
+            { "at": "10ms", "do": { "client": { "client": "c1", "operation": { "write": { "key": "x", "value": 1 } } } } },
+            { "at": "200ms", "do": { "crash": "n4" } },
+            { "at": "300ms", "do": { "recover": { "nodes": "server", "within": "1s" } } },
+        ],
+    }));
+
+    assert_result(&folder, &format!("{stuck} --set network.loss=5%"), 1, "still has a hint");
+    assert_result(&folder, &format!("{stuck} --set network.loss=6%"), 3, "loss is too high");
 }
 
 #[test]
